@@ -60,7 +60,7 @@ impl ImagesAndAlbum {
             self.names = self.to.split_off(1);
         }
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
-        Ok((which.refuse_if_empty(example)?, self.to.join(" "), self.comments.unwrap_or(WhoseComments::Own)))
+        Ok((which.refuse_if_empty(example)?, self.to.join(" "), self.comments.unwrap_or_default()))
     }
 }
 

@@ -9,12 +9,13 @@ use commands_core::prelude::*;
 use commands_core::selection::image_choice::ImageChoice;
 
 /// Whose comments go along into the other album.
-#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum WhoseComments {
     /// Nobody's
     None,
     /// Only your own
+    #[default]
     Own,
     /// Also those of other people, as quotations
     All,

@@ -40,7 +40,7 @@ export function photoKeeper() {
       made.set(id, target);
 
       for (let start = 0; start < photos.length; start += COPIES_AT_ONCE) {
-        await albumApi(followed[id]).run("copy-image", { to: target.album_id }, photos.slice(start, start + COPIES_AT_ONCE), options);
+        await albumApi(followed[id]).run("copy-image", { to: target.album_id, comments: "all" }, photos.slice(start, start + COPIES_AT_ONCE), options);
       }
     }
     return [...made.values()].map(({ album }) => album);
