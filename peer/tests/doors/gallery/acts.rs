@@ -1,10 +1,10 @@
 //! The gallery's page acts for its user: who may change something through it, what, with whose rights, and within which limits.
 
-use std::io::{Cursor, Read as _, Write as _};
+use std::io::{Cursor, Read as _};
 
 use super::uploads::{offer, piece_path};
 use super::{Answer, Browser, Gallery, heard, sealed};
-use crate::world::{self, Home, World, wait_for};
+use crate::world::{self, Home, World};
 use serde_json::{Value, json};
 
 /// As in `crates/web/src/limits.rs`.
