@@ -3,6 +3,9 @@
 /// Stands in the notes of a guest link in place of a host. No host has blanks, and earlier releases print it as it is.
 pub(crate) const GUEST_PLACE: &str = "a guest link";
 
+/// The key of the first note about phones (`entrances/phone_notes.rs`).
+pub(crate) const SET_UP_FOR_PHONES: &str = "phones";
+
 pub(crate) fn is_permit(key: &str) -> bool {
     id_in(key) == key
 }

@@ -4,7 +4,7 @@ use crdt::note::people::{HIDDEN, NO};
 use crdt::note::{Field, Note};
 
 use super::effects::short_name;
-use crate::changes::link_notes::{GUEST_PLACE, is_permit};
+use crate::changes::link_notes::{GUEST_PLACE, SET_UP_FOR_PHONES, is_permit};
 use crate::prelude::*;
 
 /// The notes of one field that a command wrote or took back.
@@ -46,8 +46,8 @@ impl Notes {
     /// `tagged a.jpg and b.jpg: beach`. Values are given where all notes have the same.
     pub fn text(&self) -> String {
         let Some(first) = self.notes.first() else { return String::new() };
-        // A link has two notes, of which the first says all.
-        if self.field == Field::Published {
+        // A link has two notes, of which the first says all. So does the first of the notes about phones.
+        if matches!(self.field, Field::Published | Field::Source) {
             return note_text(self.field, first, "");
         }
 
@@ -100,6 +100,7 @@ impl Notes {
                 if asks_for_end { "took back a link to the album" } else { "updated the state of a link" }
                     .to_owned()
             }
+            _ if self.field == Field::Source => "took back a note about phones".to_owned(),
             [note] if self.count == 1 && !self.field.is_of_album() => {
                 format!("took back the change to the {} of {}", nouns(self.field).0, short_name(&note.name))
             }
@@ -158,7 +159,10 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
             format!("set the place of {image} to {}", degrees.replace(',', ", "))
         }
         (Field::Place, None) => format!("gave {image} the place of the file again"),
-        (Field::Source, _) => "noted that phones add to the album".to_owned(),
+        (Field::Source, _) if note.key == SET_UP_FOR_PHONES => {
+            "noted that phones add to the album".to_owned()
+        }
+        (Field::Source, _) => "noted who else gets what phones add".to_owned(),
         (Field::Turn, Some(degrees)) => format!("turned {image} to {degrees}°"),
         (Field::Turn, None) => format!("turned {image} back"),
         (Field::Top, Some(_)) => format!("chose a version to show for {image}"),

@@ -3,13 +3,19 @@
 
 use node::vaults::open_seats;
 
+use super::ConnectionKind;
 use super::audience::{AlbumAudience, other_members};
-use super::phone_notes::{has_invitation_elsewhere, may_be_shared_unasked};
+use super::phone_notes::{agreed_ids, may_be_shared_unasked, seats_elsewhere};
 use crate::prelude::*;
 
-/// These stand for people of whom only another of the user's computers knows so far.
+/// Stands for whomever another of the user's computers may have let in without asking.
 const SHARED_ELSEWHERE: &str = "shared elsewhere";
-const INVITED_ELSEWHERE: &str = "invited elsewhere";
+
+/// The ids of the open seats of all invitations to an album that are known here.
+pub fn invited_ids(node: &Node, album: &Album) -> Vec<String> {
+    let known_here = open_seats(node, album).into_iter().map(|seat| seat.hex());
+    known_here.chain(seats_elsewhere(node, album)).collect()
+}
 
 /// Who may see what a connection sends, by the ids of members, of links and TVs, and of the seats of invitations.
 #[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
@@ -21,14 +27,11 @@ impl Agreement {
     pub fn to_everybody_in(node: &Node, album: &Album) -> Self {
         let members = other_members(album, node.user()).map(|user| user.hex());
         let links = AlbumAudience::of_new_photos(node, album).links.into_iter().map(|link| link.id);
-        let seats = open_seats(node, album).into_iter().map(|seat| seat.hex());
+        let seats = invited_ids(node, album);
         let mut everybody: BTreeSet<String> = members.chain(links).chain(seats).collect();
 
         if may_be_shared_unasked(node, album) {
             everybody.insert(SHARED_ELSEWHERE.to_owned());
-        }
-        if has_invitation_elsewhere(node, album) {
-            everybody.insert(INVITED_ELSEWHERE.to_owned());
         }
         Agreement(everybody)
     }
@@ -37,19 +40,30 @@ impl Agreement {
         self.0.is_empty()
     }
 
-    /// Whether it covers all who would get a photo that is added now. A yes to an invitation covers who has joined by it.
-    pub fn covers(&self, node: &Node, album: &Album) -> bool {
+    /// Whether the user has agreed to all who would get a photo that is added now, by this yes or by one on another computer. A yes to an
+    /// invitation covers who has joined by it.
+    pub fn covers(&self, kind: ConnectionKind, node: &Node, album: &Album) -> bool {
         let mut covered = self.0.clone();
+        covered.extend(agreed_ids(node, album));
+
         for (seat, users) in album.invited_by() {
-            if self.0.contains(&seat.hex()) {
+            if covered.contains(&seat.hex()) {
                 covered.extend(users.iter().map(UserId::hex));
             }
+        }
+        // Each file is put into a folder on purpose, so a mere doubt does not hold it back.
+        if kind == ConnectionKind::Folder {
+            covered.insert(SHARED_ELSEWHERE.to_owned());
         }
         Self::to_everybody_in(node, album).0.is_subset(&covered)
     }
 
-    /// Adds those who are in `now` and were not in `before`.
-    pub fn add_newcomers(&mut self, before: &Self, now: &Self) {
-        self.0.extend(now.0.difference(&before.0).cloned());
+    /// The ids that `before` lacks.
+    pub fn newcomers_since(&self, before: &Self) -> Vec<String> {
+        self.0.difference(&before.0).filter(|id| *id != SHARED_ELSEWHERE).cloned().collect()
+    }
+
+    pub fn add(&mut self, ids: &[String]) {
+        self.0.extend(ids.iter().cloned());
     }
 }

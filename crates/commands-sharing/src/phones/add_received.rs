@@ -13,9 +13,9 @@ use super::sent_files::album_with;
 use commands_albums::images::add_image::stated::Stated;
 use commands_albums::images::add_image::{AddImage, AddedImages, FoundBy};
 use commands_albums::images::watch_folder::is_fault_of_file;
-use commands_core::entrances::Agreement;
 use commands_core::entrances::phone_notes::{may_be_shared_unasked, set_up_for_phones};
 use commands_core::entrances::shared_album::shared_album;
+use commands_core::entrances::{Agreement, ConnectionKind};
 use commands_core::prelude::*;
 use commands_core::selection::camera_facts;
 
@@ -31,6 +31,7 @@ pub struct AddReceived {
     pub label: Option<String>,
     pub former_albums: Vec<String>,
     pub agreement: Agreement,
+    pub kind: ConnectionKind,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -187,7 +188,7 @@ impl Command for AddReceived {
         let agreement = self.agreement.clone();
         let find_album = move |node: &mut Node| {
             let album = shared_album(node, &album, &maker)?;
-            if !agreement.covers(node, album) {
+            if !agreement.covers(self.kind, node, album) {
                 return Err(Failure::new(Code::Usage, NOT_AGREED, ""));
             }
             Ok((album.id(), may_be_shared_unasked(node, album)))
@@ -195,7 +196,7 @@ impl Command for AddReceived {
         let (id, is_unsure) = node.with(find_album).await??;
 
         // The album may have been connected by 0.1.3, or may continue another one. An unsure album gets its note only with a yes.
-        if !is_unsure {
+        if self.kind == ConnectionKind::Phone && !is_unsure {
             set_up_for_phones(node, id.hex()).await?;
         }
 

@@ -8,7 +8,7 @@ use rand::Rng as _;
 use super::connections::{ConnectionEntry, entries};
 use super::feeders::everybody_in;
 use commands_albums::albums::create_album::CreateAlbum;
-use commands_core::entrances::phone_notes::set_up_for_phones;
+use commands_core::entrances::phone_notes::{may_be_shared_unasked, set_up_for_phones};
 use commands_core::entrances::shared_album::{require_right, shared_album};
 use commands_core::entrances::{
     Agreement, Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE, URL_COLUMNS,
@@ -100,6 +100,9 @@ pub struct NewConnection {
     /// Whether `strip_gps` changes what it sends.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub strips_places: bool,
+    /// Whether another of the user's computers may have shared the album, so that its audience may be larger than stated.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub may_be_shared: bool,
 }
 
 /// 90 random bits, in small letters that are easy to tell apart and to type on a phone.
@@ -212,10 +215,11 @@ impl Command for Connect {
             let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
             let album = album.map(|label| node.album(Some(&label))).transpose()?;
             album.map(|album| require_right(node, album)).transpose()?;
+            let may_be_shared = is_phone && album.is_some_and(|album| may_be_shared_unasked(node, album));
             let album = album.map(|album| album.id().hex());
-            Ok::<_, Failure>((album, user.hex(), node.lan_address, node.config.mdns))
+            Ok::<_, Failure>((album, may_be_shared, user.hex(), node.lan_address, node.config.mdns))
         };
-        let (mut album, maker, lan, has_name) = node.with(look).await??;
+        let (mut album, may_be_shared, maker, lan, has_name) = node.with(look).await??;
         let mut former_albums = Vec::new();
         let mut agreement = Agreement::default();
         if let Some(album) = &album {
@@ -313,6 +317,7 @@ impl Command for Connect {
             dav,
             fingerprint,
             is_renewed,
+            may_be_shared,
             strips_places: strip_gps && connection.album.is_some(),
             connection,
         })
@@ -322,6 +327,9 @@ impl Command for Connect {
 impl Show for NewConnection {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let mut notes = format!("it {}\n", self.connection.rights_text());
+        if self.may_be_shared {
+            notes += "others see it too if another of your computers has shared it since they last synced\n";
+        }
         if self.is_renewed {
             notes += "it keeps its name and its files; its old password or address no longer works\n";
         }

@@ -8,8 +8,8 @@ use node::health::jobs::JobKind;
 use super::received::warnings::{Condition, Intake};
 use commands_core::entrances::phone_notes::set_up_for_phones;
 use commands_core::entrances::{
-    Agreement, AlbumAudience, ConnectionKind, Ending, GalleryFolder, Record, URL_COLUMNS, change_record,
-    folder_of, time_text, unserved_note,
+    Agreement, AlbumAudience, ConnectionKind, DavConnection, Ending, GalleryFolder, Record, URL_COLUMNS,
+    change_record, folder_of, invited_ids, time_text, unserved_note,
 };
 use commands_core::prelude::*;
 
@@ -70,6 +70,9 @@ pub struct ConnectionEntry {
     pub album_id: Option<String>,
     /// Who else sees them there; `null` if the album takes none.
     pub audience: Option<AlbumAudience>,
+    /// Whether an invitation to that album is open, so that more people may come.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub has_invitation: bool,
     /// Number of that album's members, and of its images that are not known to be on two machines.
     pub members: u64,
     pub unsafe_images: u64,
@@ -137,14 +140,16 @@ pub async fn warnings(node: &Handle) -> Result<Vec<String>> {
     Ok(warnings)
 }
 
-/// Sets up the album of the connection with this id, and returns all who would get its next file.
+/// Returns all who would get the next file of the connection with this id. A phone's album is set up first.
 async fn agree_to_everybody(node: &Handle, id: String) -> Result<Agreement> {
     let connection = read_record(node).await?.connections.into_iter().find(|connection| connection.id == id);
-    let Some(album) = connection.and_then(|connection| connection.album) else {
+    let Some(DavConnection { album: Some(album), kind, .. }) = connection else {
         return Ok(Agreement::default());
     };
 
-    set_up_for_phones(node, album.clone()).await?;
+    if kind == ConnectionKind::Phone {
+        set_up_for_phones(node, album.clone()).await?;
+    }
     super::feeders::everybody_in(node, album).await
 }
 
@@ -157,6 +162,16 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
         conditions.into_iter().map(|condition| ConnectionEntry::read(&folder, &record, condition)).collect()
     };
     let mut entries: Vec<ConnectionEntry> = blocking(read).await;
+
+    let add_invitations = move |node: &mut Node| {
+        for entry in &mut entries {
+            let album = entry.album_id.as_deref().and_then(|id| node.album(Some(id)).ok());
+            entry.has_invitation = album.is_some_and(|album| !invited_ids(node, album).is_empty());
+        }
+        entries
+    };
+    let mut entries = node.with(add_invitations).await?;
+
     let add_albums = move |node: &Snapshot| {
         for (entry, is_closed) in entries.iter_mut().zip(closed) {
             let id = entry.album_id.as_deref().and_then(AlbumId::from_hex);
@@ -196,6 +211,7 @@ impl ConnectionEntry {
             album: connection.album.as_deref().map(human::short_id),
             album_id: connection.album.clone(),
             audience: None,
+            has_invitation: false,
             members: 0,
             unsafe_images: 0,
             may_see: connection.may_see,
@@ -225,6 +241,9 @@ impl ConnectionEntry {
     pub(super) fn rights_text(&self) -> String {
         let who = match &self.audience {
             None => "not here any more".to_owned(),
+            Some(audience) if audience.is_empty() && self.has_invitation => {
+                "seen by whoever has an invitation".to_owned()
+            }
             Some(audience) if audience.is_empty() => audience.text(),
             Some(audience) => format!("seen by {}", audience.text()),
         };

@@ -1,12 +1,12 @@
 //! Whoever sees an album also sees what its phones send later. So each request that lets others see one first names those
 //! connections, and one that connects a phone first names the album's audience. Such a request says so itself (`Command::REVEALS`).
 //! The user's other computers ask too, because the album tells them of the phone (`phone_notes.rs`).
-//! If the album gets an audience there or from a member, the files of a phone also wait until the user agrees here (`add_received.rs`).
+//! If the album gets an audience without a yes, as from another member, the files of a phone wait (`add_received.rs`).
 //!
 //! Effects of `Feeders`: none.
 
 use super::connections::{ConnectionList, entries};
-use commands_core::entrances::phone_notes::{may_be_fed_elsewhere, may_be_shared_unasked, note_invitations};
+use commands_core::entrances::phone_notes::{may_be_fed_elsewhere, may_be_shared_unasked, note_sharing};
 use commands_core::entrances::{Agreement, AlbumAudience, ConnectionKind, Record, change_record, folder_of};
 use commands_core::prelude::*;
 use commands_core::reveals::Revealed;
@@ -28,6 +28,7 @@ pub struct FedAlbum {
     album: String,
     connections: Vec<String>,
     audience_before: Agreement,
+    was_asked: bool,
 }
 
 pub(super) async fn everybody_in(node: &Handle, album: String) -> Result<Agreement> {
@@ -43,7 +44,7 @@ impl PhoneWarning {
 
             let audience_before = everybody_in(node, album.clone()).await.ok()?;
             let connections = list.connections.into_iter().map(|entry| entry.id).collect();
-            let sharing = Some(FedAlbum { album, connections, audience_before });
+            let sharing = Some(FedAlbum { album, connections, audience_before, was_asked: text.is_some() });
             return Some(PhoneWarning { text, prompt: "Share it?", sharing });
         }
 
@@ -51,12 +52,12 @@ impl PhoneWarning {
         let describe = move |node: &mut Node| {
             let album = node.album(Some(&album)).ok()?;
             let audience = AlbumAudience::of_new_photos(node, album);
-            let who = if !audience.is_empty() {
-                audience.text()
-            } else if may_be_shared_unasked(node, album) {
-                "anybody whom another of your computers may have let in".to_owned()
-            } else {
-                "whoever has an invitation".to_owned()
+            let elsewhere = "anybody whom another of your computers may have let in";
+            let who = match (audience.is_empty(), may_be_shared_unasked(node, album)) {
+                (true, true) => elsewhere.to_owned(),
+                (true, false) => "whoever has an invitation".to_owned(),
+                (false, true) => format!("{}, and {elsewhere}", audience.text()),
+                (false, false) => audience.text(),
             };
 
             let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
@@ -71,15 +72,17 @@ impl PhoneWarning {
 impl FedAlbum {
     /// Notes the user's yes for those whom the request has let in. Their ids are known only when it has run.
     pub async fn note_agreement(self, node: &Handle) -> Result<()> {
-        note_invitations(node, self.album.clone()).await?;
-        if self.connections.is_empty() {
-            return Ok(());
+        if !self.was_asked {
+            return note_sharing(node, self.album, Vec::new()).await;
         }
 
-        let audience_now = everybody_in(node, self.album).await?;
+        let audience_now = everybody_in(node, self.album.clone()).await?;
+        let newcomers = audience_now.newcomers_since(&self.audience_before);
+        note_sharing(node, self.album, newcomers.clone()).await?;
+
         change_record(node, move |_, record| {
             for connection in record.connections.iter_mut().filter(|it| self.connections.contains(&it.id)) {
-                connection.agreement.add_newcomers(&self.audience_before, &audience_now);
+                connection.agreement.add(&newcomers);
             }
             Ok(())
         })

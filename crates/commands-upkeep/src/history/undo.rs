@@ -22,6 +22,7 @@ use commands_core::changes::overruled::later_work::TouchedWork;
 use commands_core::changes::without_copy::{WithoutCopy, ask_members};
 use commands_core::common::holders::WITHOUT_ORIGINAL_HINT;
 use commands_core::entrances::announcements::{Publication, is_of_guest_link, replaced_edit_line};
+use commands_core::entrances::phone_notes::is_note_of_seat;
 use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::view_of_removed;
@@ -313,6 +314,7 @@ impl Undo {
 
         let undo = undo.map_err(|error| undo_failure(node, album, error))?;
         refuse_to_reopen_link(album, &undo.revision)?;
+        refuse_to_hide_code(album, &undo.revision)?;
         Ok((album, undo))
     }
 
@@ -400,6 +402,17 @@ fn refuse_to_reopen_link(album: &Album, revision: &crdt::Revision) -> Result<()>
 
     let message = "a link that was ended cannot be brought back";
     Err(Failure::new(Code::Denied, message, "make a new link"))
+}
+
+/// An undo would take away only the note of an invitation code. The user's other computers would then call the album private.
+fn refuse_to_hide_code(album: &Album, revision: &crdt::Revision) -> Result<()> {
+    let mut leaving = revision.removes.iter().filter_map(|id| album.fact(id));
+    if !leaving.any(|it| is_note_of_seat(&it.fact)) {
+        return Ok(());
+    }
+
+    let hint = "\0/invite --cancel NUMBER ends it, on the computer that made it";
+    Err(Failure::new(Code::Denied, "an undo does not end an invitation code", hint))
 }
 
 pub(super) fn makes_guest_link(album: &Album, command: &history::Command) -> bool {

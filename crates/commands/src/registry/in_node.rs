@@ -181,9 +181,11 @@ async fn check_and_run(
         }
         None => with_edit_guard(guard, request.run(node, progress_sender)).await,
     };
-    if let Some(fed_album) = fed_album {
-        // If this fails, the phones' files wait, and `status` says so.
-        let _ = Box::pin(fed_album.note_agreement(node)).await;
+    if let Some(fed_album) = fed_album
+        && let Err(failure) = Box::pin(fed_album.note_agreement(node)).await
+    {
+        // The phones' files then wait for another yes, and `status` says so on their computers.
+        tracing::warn!("the yes to sharing a phone's album was not stored: {}", failure.message);
     }
     let (mut reply, failure) = match result {
         Ok(reply) => (reply, None),

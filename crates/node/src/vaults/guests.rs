@@ -68,18 +68,26 @@ pub fn links_of(album: &Album) -> Vec<InviteLink> {
     links.collect()
 }
 
-/// The seats of an album's open invitation links, and of this home's open codes for it. No home knows the codes of another.
+/// The free seats of this home's open codes for an album, each with the time at which it expires.
+pub fn seats_of_own_codes(node: &Node, album: &Album) -> Vec<(InviteId, u64)> {
+    let taken = album.invited_by();
+    let mut free_seats = Vec::new();
+
+    for code in own_codes::all(node).into_iter().filter(|code| code.album == album.id() && code.is_open()) {
+        let seats = seats::seat_ids(&code.id, code.uses).into_iter();
+        free_seats.extend(seats.filter(|seat| !taken.contains_key(seat)).map(|seat| (seat, code.until)));
+    }
+    free_seats
+}
+
+/// The free seats of an album's open invitation links, and of this home's open codes for it.
 pub fn open_seats(node: &Node, album: &Album) -> Vec<InviteId> {
-    let codes = own_codes::all(node).into_iter().filter(|code| code.album == album.id() && code.is_open());
     let links = links_of(album).into_iter().filter(|link| link.state == LinkState::Open);
-    let invites =
-        codes.map(|code| (code.id, code.uses)).chain(links.map(|it| (it.invite.id, it.invite.uses)));
+    let of_links = links.flat_map(|link| seats::seat_ids(&link.invite.id, link.invite.uses));
+    let of_codes = seats_of_own_codes(node, album).into_iter().map(|(seat, _)| seat);
 
     let taken = album.invited_by();
-    invites
-        .flat_map(|(id, uses)| seats::seat_ids(&id, uses))
-        .filter(|seat| !taken.contains_key(seat))
-        .collect()
+    of_links.filter(|seat| !taken.contains_key(seat)).chain(of_codes).collect()
 }
 
 /// Keeps facts durably until the user is let in. An op that was written before would be refused for ever.

@@ -60,7 +60,7 @@ use tokio_util::task::AbortOnDropHandle;
 pub use account_file::{AccountFile, KeptAccount, SettingValues};
 pub use account_upkeep::{HomeSettings, update_account_files};
 pub use files::patiently;
-pub use guests::{InviteLink, LinkState, keep_until_admitted, links_of, open_seats};
+pub use guests::{InviteLink, LinkState, keep_until_admitted, links_of, open_seats, seats_of_own_codes};
 pub use health::VaultHealth;
 pub use household_keys::update_spare_keys_if_due;
 pub use library::Library;

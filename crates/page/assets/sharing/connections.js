@@ -15,8 +15,9 @@ import { qrCode, right } from "./parts.js";
 /** @typedef {import("../../replies.js").NewConnection} NewConnection */
 
 /** @param {Connection} connection */
-function rightsOf({ album, audience, may_see: maySee }) {
-  const seenBy = album && audience && seenByText({ name: album, audience });
+function rightsOf({ album, audience, has_invitation: hasInvitation, may_see: maySee }) {
+  const isOnlyInvited = audience && isPrivate(audience) && hasInvitation;
+  const seenBy = album && audience && (isOnlyInvited ? t("Whoever has an invitation") : seenByText({ name: album, audience }));
   const adds = seenBy ? t("Adds to {album} ({who}).", { album, who: seenBy }) : t("Its album is not here any more.");
   return [album && adds, maySee && t("Reads all albums.")].filter(Boolean).join(" ");
 }

@@ -244,6 +244,7 @@ impl Trees {
             label: connection.label.clone(),
             former_albums: connection.former_albums.clone(),
             agreement: connection.agreement.clone(),
+            kind: connection.kind,
         };
         let reply = self.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await;
         let explain = |it: Failure| {

@@ -286,6 +286,9 @@ impl Command for CancelInvite {
             own_codes::store(node, &own_code).await?;
         }
         let id = own_code.album;
+        // The code has ended in any case. If this fails, the user's other computers take it for open until it expires.
+        let _ = commands_core::entrances::phone_notes::note_sharing(node, id.hex(), Vec::new()).await;
+
         let name = node.with(move |node| node.engine.album(&id).map(|album| album.name().to_owned())).await?;
         let into = name.map_or("in".to_owned(), |name| format!("into {name}"));
         reply_done(format!("the code {} lets nobody {into} any more", own_code.code()))

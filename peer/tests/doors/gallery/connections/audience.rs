@@ -65,11 +65,28 @@ fn another_computer_asks_before_it_shares_the_album_of_a_phone() {
     assert_eq!(camera_log(&laptop), log);
 
     // Nobody has joined, and the code is known only to the laptop.
-    laptop.ok(&["invite", "--album", "camera", "--yes"]);
+    let invitation = laptop.json(&["invite", "--album", "camera", "--yes"]);
     alice.ok(&["online"]);
-    wait_for("the hold", || is_held(&alice).then_some(()));
+    wait_for_same_log(&world);
+    assert!(alice.ok(&["connections"]).contains("adds to camera (seen by whoever has an invitation)"));
+    assert!(!is_held(&alice));
     let unnamed = alice.run(&["connect", "phone"], "");
     assert!(unnamed.err.contains("adds to camera 2 (only you)"), "{unnamed:?}");
+
+    // Only the end of the code makes the album private again.
+    let undone = laptop.run(&["undo", &camera_log(&laptop).unwrap()[0], "--album", "camera"], "");
+    assert!(undone.code != 0 && undone.err.contains("does not end an invitation code"), "{undone:?}");
+    laptop.ok(&["invite", "--cancel", &invitation["number"].to_string()]);
+    wait_for_same_log(&world);
+    assert!(alice.ok(&["connections"]).contains("adds to camera (only you)"));
+
+    // One yes on the laptop is enough, also for who joins.
+    let invitation = laptop.json(&["invite", "--album", "camera", "--yes"]);
+    world.home("bob").ok(&["join", text(&invitation, "code")]);
+    laptop.ok(&["guest-link", "--album", "camera", "--yes"]);
+    wait_for_same_log(&world);
+    assert!(alice.ok(&["connections"]).contains("seen by bob, and whoever has alice's guest link"));
+    assert!(!is_held(&alice));
 }
 
 #[test]
@@ -88,7 +105,12 @@ fn an_album_that_another_computer_may_have_shared_is_not_private() {
     let unnamed = alice.run(&["connect", "phone"], "");
     assert!(unnamed.err.contains("adds to camera 2 (only you)"), "{unnamed:?}");
 
-    // That album stays the one for phones.
+    let agreed = alice.run(&["connect", "phone", "--album", "camera", "--yes"], "");
+    assert!(agreed.err.contains("others see it too if another of your computers"), "{agreed:?}");
+    alice.ok(&["online"]);
+    wait_for("Bob", || alice.ok(&["connections"]).contains("seen by bob").then_some(()));
+
+    // The new album stays the one for phones.
     alice.ok(&["connections", "--end", "all"]);
     let next = alice.run(&["connect", "phone"], "");
     assert!(next.err.contains("adds to camera 2 (only you)"), "{next:?}");
@@ -138,16 +160,18 @@ fn an_album_with_a_link_is_not_private() {
 }
 
 #[test]
-fn files_wait_after_the_album_was_shared_from_another_computer() {
+fn files_wait_after_a_member_has_shared_the_album() {
     if !are_installed(&["curl"]) {
         return;
     }
     let world = World::new();
-    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    let (_ups, alice) = (world.trip(&["alice", "bob", "carol"]), world.home("alice"));
     let phone = Phone::connect(&world, &alice, &[]);
 
-    let (laptop, _laptop_up) = laptop_with_camera(&world);
-    laptop.ok(&["guest-link", "--album", "camera", "--yes"]);
+    let bob = world.home("bob");
+    alice.ok(&["add-user", "bob", "--role", "curator", "--album", "camera", "--yes"]);
+    bob.ok(&["enter-album", "camera"]);
+    wait_for("the link", || bob.run(&["guest-link", "--album", "camera"], "").code.eq(&0).then_some(()));
     wait_for("the news of the link", || alice.ok(&["connections"]).contains("guest link").then_some(()));
 
     phone.ask(201, "PUT F/a.bmp", &bmp(1));
@@ -165,8 +189,9 @@ fn files_wait_after_the_album_was_shared_from_another_computer() {
     assert!(camera(&alice).contains_key("a.bmp"));
 
     // The yes was for that link alone.
-    for line in [["guest-link", "--album", "camera"].as_slice(), &["add-user", "bob", "--album", "camera"]] {
-        laptop.ok(&[line, &["--yes"]].concat());
+    for line in [["guest-link", "--album", "camera"].as_slice(), &["add-user", "carol", "--album", "camera"]]
+    {
+        bob.ok(line);
         wait_for("the hold", || is_held(&alice).then_some(()));
         alice.ok(&["connections", "--agree", id]);
         assert!(!is_held(&alice));
