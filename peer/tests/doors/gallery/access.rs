@@ -53,7 +53,7 @@ away    api/download {"images":[]}
 away    download/{number}
 visitor filtered/{hash}?recipe=invert
 visitor made/{hash}/{first}
-away    api/command {"command":"undo","fields":{"commands":[""]}}
+away    api/command {"command":"whole-trash"}
 phone   api/browsers/pair {}
 phone   api/browsers/away {}
 phone   api/browsers/end {"id":"none"}
