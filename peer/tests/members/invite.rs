@@ -517,3 +517,26 @@ fn who_waits_in_vain_has_his_words() {
     let (exit, out) = ends(dora);
     assert_eq!((exit, shown(&out)), (Some(6), 1), "{out}");
 }
+
+/// Alice removes Bob on her second computer, and invites him again at once. He still has the album, and hears of his removal
+/// before he hears that he is back. `join` has to wait for the latter.
+#[test]
+fn a_removed_member_joins_again_by_a_new_code() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let bob = world.home("bob");
+    super::devices::words(&world, &world.home("alice"));
+    let laptop = super::devices::recover(&world, "laptop");
+    let _laptop_up = laptop.up(&[]);
+
+    // The order of the news differs from one time to the next.
+    for role in ["viewer", "contributor", "viewer"] {
+        world.sync(&["alice", "laptop", "bob"]);
+        laptop.ok(&["remove-user", "bob", "--yes"]);
+        let made = laptop.json(&["invite", "trip", "--role", role, "--yes"]);
+        let run = bob.run(&["join", made["code"].as_str().unwrap()], "");
+        assert_eq!(run.code, 0, "{run:?}");
+    }
+    world.sync(&["alice", "laptop", "bob"]);
+    assert_eq!(members(&bob), ["alice owner", "bob viewer"]);
+}

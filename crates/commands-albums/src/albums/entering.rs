@@ -192,9 +192,13 @@ fn nobody_has_sent(node: &Node, id: AlbumId, name: String) -> Failure {
 }
 
 /// Waits while this user is said to be removed from an album, and asks its members meanwhile.
+///
+/// The central may say so, or a removal that has come without the album's history. In both cases the copy here still shows
+/// the old role, and only the history can admit the user again.
 pub async fn wait_until_readmitted(node: &Handle, id: AlbumId, deadline: Instant) -> Result<()> {
-    let is_out =
-        move |node: &mut Node| node.engine.album(&id).is_some_and(|album| node.uninvited(album).is_some());
+    let is_out = move |node: &mut Node| {
+        node.engine.album(&id).is_some_and(|album| rights::shown_role(node, album) == Role::None)
+    };
     if node.with(is_out).await? {
         node.with(|node| node.redial_now()).await?;
     }
