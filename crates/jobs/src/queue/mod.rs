@@ -7,7 +7,7 @@
 //! A worker that takes a job gets a *lease*: until it runs out, no other worker gets the job. A living worker renews its
 //! leases. The leases of a dead one run out, and its jobs are free again without any clean-up. A lease is known by the
 //! job's id, the number of the attempt and the worker's name, so that a result under an older lease can be refused.
-//! After [`ATTEMPTS_MAX`] leases without a result a job is dead, and its task with it.
+//! After [`ATTEMPTS_MAX`] lost leases a job is dead, and its task with it.
 //!
 //! A job goes through [`add_jobs`], [`take_jobs`] and [`renew_lease`], and ends with [`finish_job`] or [`fail_job_among`].
 //! All of them work in the caller's transaction. A worker gets the job with the lowest [`Stage::rank`] that it can run. Within a
@@ -32,7 +32,7 @@ pub(crate) use tables::{OPEN_JOB_COLUMNS, OpenJob, lease_key};
 pub use take::{DeadTask, TakeRules, TakenJobs, take_jobs, take_jobs_among};
 pub use tasks::{JobCounts, cancel_workload, count_jobs, delete_task, forget_task, waiting_needs};
 
-/// Leases that a job may have without a result. After that it counts as a job that kills its workers.
+/// Leases that a job may lose. After that it counts as a job that kills its workers.
 pub const ATTEMPTS_MAX: i64 = 3;
 /// How long a lease lasts unless it is renewed, in milliseconds.
 pub const LEASE_MS: i64 = 5_000;

@@ -10,7 +10,7 @@
 //! | `retry_at` | when the next round may begin; nothing unless a failure of this round may go away by itself |
 //! | `rounds_done` | how many rounds came before this one |
 //!
-//! Such failures do not count towards [`ATTEMPTS_MAX`](super::ATTEMPTS_MAX), which then limits only the workers that are lost.
+//! Such failures do not count towards [`ATTEMPTS_MAX`](super::ATTEMPTS_MAX), which limits only the workers that are lost.
 
 use super::lane::can_run;
 use super::tables::{first_row, give_up_task, lease_key};

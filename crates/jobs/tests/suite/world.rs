@@ -2,6 +2,7 @@
 //! faults are drawn from a seed, and time is virtual.
 
 use std::cell::RefCell;
+use std::collections::BTreeSet;
 
 use jobs::copies::{SLOW_MS, copy_slow_job};
 use jobs::queue::{self, ATTEMPTS_MAX, FailureOutcome, Job, Lease, LeaseError, Needs, Stage, Worker};
@@ -112,6 +113,8 @@ pub(crate) fn simulate(seed: u64, test_db: &TestDatabase) {
     }
 
     let mut running: Vec<Running> = Vec::new();
+    // The jobs that `fail_job_among` has called dead.
+    let mut given_up: BTreeSet<String> = BTreeSet::new();
     let mut born = 0;
     let mut workers: Vec<String> = Vec::new();
     let ended = || test_db.db.run(|sql| sql.query("SELECT task, how FROM ended", &[])).unwrap();
@@ -177,11 +180,14 @@ pub(crate) fn simulate(seed: u64, test_db: &TestDatabase) {
                     );
                 }
                 Behaviour::Fail => {
+                    // The answer of a committed run may get lost, so the outcome is noted inside. A run that is undone is
+                    // repeated at once, with the same outcome.
                     let failed = db.run(|sql| {
                         let failed =
                             queue::fail_job_among(sql, &lease, "drawn", RETRY_LATER, &|_| Ok(Vec::new()))?;
                         if failed == FailureOutcome::Dead {
                             record_end(sql, &lease.task, "drawn")?;
+                            given_up.insert(lease.id.clone());
                         }
                         Ok(())
                     });
@@ -201,9 +207,12 @@ pub(crate) fn simulate(seed: u64, test_db: &TestDatabase) {
     let select_dead = "SELECT id, attempt - spared, rounds_done FROM job WHERE state = 2";
     let dead = test_db.db.run(|sql| sql.query(select_dead, &[])).unwrap();
     for job in &dead {
-        // It has lost all its workers, or has failed in its third round.
-        let had_all_tries = job.int(1).unwrap() == ATTEMPTS_MAX || job.int(2).unwrap() == 2;
-        assert!(had_all_tries, "seed {seed}: {} died early", job.text(0).unwrap());
+        let id = job.text(0).unwrap();
+        if given_up.contains(&id) {
+            assert_eq!(job.int(2).unwrap(), 2, "seed {seed}: {id} died before its third round");
+        } else {
+            assert_eq!(job.int(1).unwrap(), ATTEMPTS_MAX, "seed {seed}: {id} died with leases left");
+        }
     }
     let failed = ended().iter().filter(|row| row.text(1).unwrap() != "done").count();
     assert_eq!(failed, dead.len(), "seed {seed}: each dead task has its dead letter");
