@@ -79,8 +79,8 @@ impl Inner {
             close_reason: SetOnce::new(),
         });
         let mut tasks = JoinSet::new();
-        tasks.spawn(read_messages(read, shared.clone(), push_sender));
-        tasks.spawn(write_requests(write, shared.clone(), encoded_requests));
+        tasks.spawn(platform::tasks::boxed(read_messages(read, shared.clone(), push_sender)));
+        tasks.spawn(platform::tasks::boxed(write_requests(write, shared.clone(), encoded_requests)));
         Self {
             address: address.to_owned(),
             server: String::new(),

@@ -19,7 +19,7 @@ const SETTLING_TIME: Duration = Duration::from_secs(3);
 pub(super) fn start(daemon: &ServiceDaemon) -> JoinSet<()> {
     let mut task = JoinSet::new();
     if tokio::runtime::Handle::try_current().is_ok() {
-        task.spawn(follow_changes(daemon.clone()));
+        task.spawn(platform::tasks::boxed(follow_changes(daemon.clone())));
     }
     task
 }
