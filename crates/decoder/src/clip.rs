@@ -14,9 +14,9 @@ use tokio::sync::OwnedSemaphorePermit;
 use crate::Decoder;
 use crate::error::{AnswerFailure, DecodeError};
 use crate::limits::{ADMITTED_TIMES_CLIP, CLIP_TIMES, METADATA_BYTES_MAX};
-use crate::process::{DecoderProcess, within};
+use crate::process::{DecoderProcess, Lifetime, within};
 use crate::receive::{read_answer, read_metadata};
-use crate::wire::{ARGUMENT, ClipHeader, FrameHeader, GO, Question, bytes_of_rows, clean_text, frame_bytes};
+use crate::wire::{ClipHeader, FrameHeader, GO, Question, bytes_of_rows, clean_text, frame_bytes};
 
 /// A clip that is being read. Dropping it ends the decoder.
 #[derive(Debug)]
@@ -52,7 +52,7 @@ impl Decoder {
         let clip_permit = self.clip_permits.clone().acquire_owned().await.expect("never closed");
         let mut decoder = self.clone();
         decoder.limits.cpu_seconds *= CLIP_TIMES;
-        let mut process = decoder.start(ARGUMENT)?;
+        let mut process = decoder.start(Lifetime::OneFile)?;
         let ClipStart { probe, info, metadata, reserved_memory } =
             match self.read_clip_start(file, &mut process).await {
                 Ok(start) => start,

@@ -11,7 +11,7 @@ use tokio::time::{MissedTickBehavior, interval};
 
 use crate::Decoder;
 use crate::error::{AnswerFailure, DecodeError};
-use crate::wire::{self, ARGUMENT};
+use crate::wire::{self, ARGUMENT, ARGUMENT_SERIES};
 
 /// The unit in which waiting time is counted.
 const TICK: Duration = Duration::from_millis(100);
@@ -33,6 +33,13 @@ impl DecoderProcess {
     }
 }
 
+/// How long a decoder process lives.
+#[derive(Clone, Copy)]
+pub(crate) enum Lifetime {
+    OneFile,
+    ManyFiles,
+}
+
 impl Decoder {
     /// Starts a decoder for a file as soon as few enough run, has the `conversation` with it, and ends it.
     pub(crate) async fn with_new_process<T>(
@@ -52,7 +59,7 @@ impl Decoder {
         conversation: impl AsyncFnOnce(&mut DecoderProcess) -> Result<T, AnswerFailure>,
     ) -> Result<T, DecodeError> {
         self.check_file_size(file)?;
-        let mut decoder = self.start(ARGUMENT)?;
+        let mut decoder = self.start(Lifetime::OneFile)?;
         let answer = conversation(&mut decoder).await;
         let DecoderProcess { mut child, stdin, stdout } = decoder;
         // The decoder ends when its pipes are closed.
@@ -67,8 +74,12 @@ impl Decoder {
         if bytes > limit { Err(CodecError::FileTooLarge { bytes, limit }) } else { Ok(()) }
     }
 
-    /// Starts a decoder process. `argument` is [`ARGUMENT`] for one file, or [`wire::ARGUMENT_SERIES`] for many.
-    pub(crate) fn start(&self, argument: &str) -> Result<DecoderProcess, DecodeError> {
+    /// Starts a decoder process.
+    pub(crate) fn start(&self, lifetime: Lifetime) -> Result<DecoderProcess, DecodeError> {
+        let argument = match lifetime {
+            Lifetime::OneFile => ARGUMENT,
+            Lifetime::ManyFiles => ARGUMENT_SERIES,
+        };
         let mut command = Command::from(platform::process::own_child(&self.program));
         command
             .arg(argument)

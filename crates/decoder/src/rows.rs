@@ -11,9 +11,9 @@ use tokio::sync::OwnedSemaphorePermit;
 
 use crate::ask::{MemoryReservation, PictureAnswer};
 use crate::error::{AnswerFailure, DecodeError};
-use crate::process::{DecoderProcess, within};
+use crate::process::{DecoderProcess, Lifetime, within};
 use crate::receive::{read_answer, read_description, read_raster};
-use crate::wire::{ARGUMENT, GO, Question, RowsEnd, SampleLayout};
+use crate::wire::{GO, Question, RowsEnd, SampleLayout};
 use crate::{Decoder, Picture};
 
 /// A picture that is decoded, or is being decoded.
@@ -51,7 +51,7 @@ impl Decoder {
     pub async fn start_decoding(&self, file: &[u8]) -> Result<Decoding, DecodeError> {
         self.check_file_size(file)?;
         let permit = self.process_permits.clone().acquire_owned().await.expect("never closed");
-        let mut process = self.start(ARGUMENT)?;
+        let mut process = self.start(Lifetime::OneFile)?;
         let (answer, layout) = match self.read_until_rows(file, &mut process).await {
             Ok(found) => found,
             Err(failure) => return Err(process.end_after(failure).await),

@@ -14,9 +14,9 @@ use parking_lot::Mutex;
 use crate::ask::{MemoryReservation, PictureAnswer};
 use crate::error::{AnswerFailure, DecodeError};
 use crate::limits::{IMPORT_TIMES_HEIC, Limits};
-use crate::process::{DecoderProcess, end_process};
+use crate::process::{DecoderProcess, Lifetime, end_process};
 use crate::shot::ShotFile;
-use crate::wire::{ARGUMENT_SERIES, Question};
+use crate::wire::Question;
 use crate::{CheckedPicture, Decoder, Picture};
 
 /// The decoders of one import, or of one album's tiles in the gallery. They are not shared with others: a hostile picture that
@@ -106,7 +106,7 @@ impl Series {
         let idle_process = self.idle_processes.lock().pop();
         let mut process = match idle_process {
             Some(process) => process,
-            None => decoder.start(ARGUMENT_SERIES).ok()?,
+            None => decoder.start(Lifetime::ManyFiles).ok()?,
         };
         // If this future is dropped here, `process` is dropped too, which ends the process.
         let answer = conversation(&mut process).await;
