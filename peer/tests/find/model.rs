@@ -37,7 +37,7 @@ impl Installed {
     }
 
     async fn install(&self) {
-        self.model.copy_from(self.folder.path(), |_, _| {}).await.unwrap();
+        self.model.files().copy_from(self.folder.path(), |_, _| {}).await.unwrap();
     }
 
     async fn text(&self, text: &str) -> Vector {
@@ -147,7 +147,7 @@ async fn a_damaged_file_is_told_once_and_can_be_installed_again() {
     let tiny = Installed::new(|_| {}).await;
     for (name, mut content) in siglip::tiny::files() {
         *content.last_mut().unwrap() ^= 1;
-        std::fs::write(tiny.model.folder().join(name), content).unwrap();
+        std::fs::write(tiny.model.files().folder().join(name), content).unwrap();
         let failure = tiny.model.text_vector("red").await.unwrap_err();
         assert!(failure.code == Code::Damaged && failure.message.contains(name), "{failure}");
         assert_eq!(tiny.model.text_vector("red").await, Err(siglip::not_installed()));

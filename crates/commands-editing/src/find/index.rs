@@ -143,7 +143,7 @@ impl Command for Index {
         let model = content::model(node);
         let mut report = IndexReport { model: model.id().to_owned(), ..IndexReport::default() };
         if self.remove_model {
-            report.freed_bytes = remove_model(model).await?;
+            report.freed_bytes = remove_model(model.files()).await?;
             return Ok(report.into());
         }
         // Before the download, so that a misspelt album costs none.
@@ -151,9 +151,9 @@ impl Command for Index {
         let albums = node.with(move |node| choose_albums(node, label.as_deref())).await??;
         // Before the question, since places and duplicates need no model.
         index::retry_failed(node).await?;
-        self.require_agreement(model, |download| download)?;
-        report.downloaded_bytes = self.install(model, progress_sender).await?;
-        report.has_model = model.is_installed();
+        self.require_agreement(model.files(), |download| download)?;
+        report.downloaded_bytes = self.install(model.files(), progress_sender).await?;
+        report.has_model = model.files().is_installed();
         if report.has_model {
             for (id, album) in albums {
                 let Coverage { indexed, failed, of, .. } = update_album(node, id, progress_sender).await?;

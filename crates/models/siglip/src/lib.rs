@@ -59,6 +59,11 @@ impl Model {
         self.test_id.as_deref().unwrap_or(PUBLISHED_ID)
     }
 
+    /// The model is installed through its files.
+    pub fn files(&self) -> &Files {
+        &self.files
+    }
+
     /// What an upright picture shows. [`Code::TooLarge`] and [`Code::NotAnImage`] are the picture's fault; after any other failure
     /// it may be tried again.
     pub async fn picture_vector(&self, picture: &Raster) -> Result<Vector, Failure> {
@@ -72,20 +77,11 @@ impl Model {
     }
 
     async fn ask(&self, worker: &Worker, question: Vec<u8>) -> Result<Option<Vector>, Failure> {
-        if !self.is_installed() {
+        if !self.files.is_installed() {
             return Err(not_installed());
         }
         let bytes: Option<Vec<u8>> = worker.ask(question).await?;
         Ok(bytes.and_then(|bytes| Vector::from_bytes(&bytes)))
-    }
-}
-
-/// A model is installed through its files.
-impl std::ops::Deref for Model {
-    type Target = Files;
-
-    fn deref(&self) -> &Files {
-        &self.files
     }
 }
 

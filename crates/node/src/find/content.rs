@@ -49,12 +49,12 @@ pub fn model(handle: &Handle) -> &Model {
 }
 
 pub fn has_model(handle: &Handle) -> bool {
-    model(handle).is_installed()
+    model(handle).files().is_installed()
 }
 
 /// What a download of the model would still fetch.
 pub fn download_bytes(handle: &Handle) -> u64 {
-    model(handle).missing_bytes()
+    model(handle).files().missing_bytes()
 }
 
 /// Never starts the model, nor asks a member.

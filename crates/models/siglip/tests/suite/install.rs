@@ -37,6 +37,7 @@ impl Bench {
 
     async fn download(&self) -> Result<(), (Code, String)> {
         self.model
+            .files()
             .download_by(&Route::default(), |_, _| {}, |_| {})
             .await
             .map_err(|failure| (failure.code, failure.message))
@@ -48,9 +49,9 @@ impl Bench {
     }
 
     fn assert_installed(&self) {
-        assert_eq!((self.model.is_installed(), self.model.missing_bytes()), (true, 0));
+        assert_eq!((self.model.files().is_installed(), self.model.files().missing_bytes()), (true, 0));
         for (name, content) in tiny::files() {
-            assert!(std::fs::read(self.model.folder().join(name)).unwrap() == content, "{name}");
+            assert!(std::fs::read(self.model.files().folder().join(name)).unwrap() == content, "{name}");
         }
     }
 }
@@ -58,12 +59,13 @@ impl Bench {
 #[tokio::test]
 async fn the_size_is_known_before_and_the_files_are_fetched_once() {
     let bench = Bench::new(Behaviour::Honest);
-    let size = bench.model.missing_bytes();
+    let size = bench.model.files().missing_bytes();
     assert_eq!(size, tiny::files().iter().map(|(_, content)| content.len() as u64).sum::<u64>());
     assert_eq!(bench.model.text_vector("red").await, Err(siglip::not_installed()));
     let mut steps = Vec::new();
     bench
         .model
+        .files()
         .download_by(&Route::default(), |done, total| steps.push((done, total)), |_| {})
         .await
         .unwrap();
@@ -88,7 +90,7 @@ async fn a_download_that_stays_cut_is_resumed_later() {
         let (code, message) = bench.download().await.unwrap_err();
         assert!(code == Code::Unreachable && message.contains("was cut off after"), "{message}");
         assert_eq!(
-            (bench.model.is_installed(), bench.model.missing_bytes()),
+            (bench.model.files().is_installed(), bench.model.files().missing_bytes()),
             (false, weights_bytes() - 1000)
         );
         bench.hub.behave(later);
@@ -109,10 +111,13 @@ async fn a_server_that_starts_over_and_cuts_is_not_asked_for_ever() {
 async fn one_download_runs_at_a_time_and_a_dropped_one_is_resumed() {
     let bench = Bench::new(Behaviour::StallAt(1000));
     let second = async {
-        while bench.model.missing_bytes() != weights_bytes() - 1000 {
+        while bench.model.files().missing_bytes() != weights_bytes() - 1000 {
             tokio::time::sleep(Duration::from_millis(5)).await;
         }
-        model_at(bench.hub.url(), bench.cache.path()).download_by(&Route::default(), |_, _| {}, |_| {}).await
+        model_at(bench.hub.url(), bench.cache.path())
+            .files()
+            .download_by(&Route::default(), |_, _| {}, |_| {})
+            .await
     };
     tokio::select! {
         first = bench.download() => panic!("{first:?}"),
@@ -130,7 +135,7 @@ async fn wrong_bytes_are_not_kept() {
         let bench = Bench::new(behaviour);
         let (code, message) = bench.download().await.unwrap_err();
         assert!(code == Code::Damaged && message.contains("SHA-256"), "{behaviour:?}: {message}");
-        assert_eq!(bench.model.missing_bytes(), weights_bytes());
+        assert_eq!(bench.model.files().missing_bytes(), weights_bytes());
         bench.hub.behave(Behaviour::Honest);
         bench.download().await.unwrap();
         bench.assert_installed();
@@ -159,9 +164,9 @@ async fn an_overloaded_server_is_waited_for() {
         let (bench, pauses) =
             (Bench::new(Behaviour::Overloaded(times, status, headers)), Mutex::new(Vec::new()));
         let waiting = |pause: Duration| pauses.lock().unwrap().push(pause.as_millis());
-        let result = bench.model.download_by(&Route::default(), |_, _| {}, waiting).await;
+        let result = bench.model.files().download_by(&Route::default(), |_, _| {}, waiting).await;
         assert_eq!(
-            (result.err().map(|failure| failure.code), bench.model.is_installed()),
+            (result.err().map(|failure| failure.code), bench.model.files().is_installed()),
             (code, code.is_none())
         );
         assert_eq!(pauses.into_inner().unwrap(), pauses_ms);
@@ -174,7 +179,7 @@ async fn a_login_page_costs_nothing_that_was_fetched() {
     bench.download().await.unwrap_err();
     bench.hub.behave(Behaviour::Page);
     assert!(bench.download().await.unwrap_err().1.contains("login page"));
-    assert_eq!(bench.model.missing_bytes(), weights_bytes() - 1000);
+    assert_eq!(bench.model.files().missing_bytes(), weights_bytes() - 1000);
 }
 
 #[tokio::test]
@@ -187,6 +192,7 @@ async fn ten_redirects_are_followed() {
 async fn an_endpoint_must_be_an_address() {
     let cache = TempDir::new().unwrap();
     let failure = model_at("a mirror", cache.path())
+        .files()
         .download_by(&Route::default(), |_, _| {}, |_| {})
         .await
         .unwrap_err();
@@ -196,16 +202,16 @@ async fn an_endpoint_must_be_an_address() {
 #[tokio::test]
 async fn files_from_a_folder_are_checked_too() {
     let (bench, source) = (Bench::new(Behaviour::CutAt(1000)), TempDir::new().unwrap());
-    let copy = async || bench.model.copy_from(source.path(), |_, _| {}).await;
+    let copy = async || bench.model.files().copy_from(source.path(), |_, _| {}).await;
     assert_eq!(copy().await.unwrap_err().code, Code::NotFound);
     tiny::write(source.path()).unwrap();
-    let failure = bench.model.copy_from(&source.path().join(WEIGHTS), |_, _| {}).await.unwrap_err();
+    let failure = bench.model.files().copy_from(&source.path().join(WEIGHTS), |_, _| {}).await.unwrap_err();
     assert!(failure.message.ends_with("is not a folder"), "{failure}");
     for (bytes, cause) in [(5, "it has 5 bytes"), (weights_bytes(), "SHA-256")] {
         std::fs::write(source.path().join(WEIGHTS), vec![0; bytes as usize]).unwrap();
         let failure = copy().await.unwrap_err();
         assert!(failure.code == Code::Damaged && failure.message.contains(cause), "{failure}");
-        assert!(!bench.model.is_installed());
+        assert!(!bench.model.files().is_installed());
     }
     // What a cut download has left does not get in the way.
     bench.download().await.unwrap_err();

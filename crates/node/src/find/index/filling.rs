@@ -245,7 +245,7 @@ impl Filling<'_> {
     }
 
     fn can_make(&self) -> bool {
-        self.kind != Kind::Vector || self.handle.finding.model.is_installed()
+        self.kind != Kind::Vector || self.handle.finding.model.files().is_installed()
     }
 
     /// The jobs for those of the files that can be worked on here.

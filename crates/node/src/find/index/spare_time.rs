@@ -74,7 +74,7 @@ pub(crate) async fn run(handle: Handle) {
 async fn stamp_of_all(handle: &Handle) -> Result<Vec<u64>, Failure> {
     let mut stamp: Vec<u64> =
         Kind::ALL.iter().map(|kind| handle.finding.index.rows(*kind).stored().mark()).collect();
-    stamp.push(u64::from(handle.finding.model.is_installed()));
+    stamp.push(u64::from(handle.finding.model.files().is_installed()));
     let read = move |node: &mut Node| {
         stamp.extend([node.engine.blob_count() as u64, node.engine.intake().settled]);
         stamp.extend(node.engine.albums().map(Album::received));
@@ -88,7 +88,7 @@ async fn fill_all(handle: &Handle) -> Result<(), Failure> {
         node.engine.albums().map(Album::id).filter(|album| !has_quit(node, album)).collect()
     };
     let albums = handle.with(list).await?;
-    let has_model = handle.finding.model.is_installed();
+    let has_model = handle.finding.model.files().is_installed();
     for kind in Kind::ALL.into_iter().filter(|kind| has_model || *kind != Kind::Vector) {
         for album in &albums {
             match update_in_spare_time(handle, *album, kind).await {
