@@ -49,3 +49,23 @@ fn write_failure(error: &std::io::Error) -> Failure {
         _ => Failure::new(Code::Internal, format!("it cannot be written: {error}"), "send it again"),
     }
 }
+
+#[cfg(test)]
+mod tests {
+    use futures_util::{StreamExt as _, stream};
+    use tokio::time::Instant;
+
+    use super::*;
+
+    #[tokio::test(start_paused = true)]
+    async fn a_piece_that_stands_still_is_given_up() {
+        let chunk = Bytes::from_static(b"the beginning");
+        let sent = stream::iter([Ok::<_, std::io::Error>(chunk.clone())]);
+        let mut body = Body::from_stream(sent.chain(stream::pending()));
+        assert_eq!(next_data(&mut body).await, Some(chunk));
+
+        let began = Instant::now();
+        assert_eq!(next_data(&mut body).await, None);
+        assert!(began.elapsed() >= UPLOAD_PAUSE_MAX);
+    }
+}

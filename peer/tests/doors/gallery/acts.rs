@@ -153,6 +153,7 @@ fn what_the_page_may_ask_for_is_a_closed_list() {
         json!({"command": "add-image", "fields": {"paths": [path]}}),
         json!({"command": "remove", "images": these(&alice, &["a.bmp"]), "fields": {"album": "other"}}),
         json!({"command": "remove", "images": ["a.bmp"]}),
+        json!({"command": "remove", "images": these(&alice, &["a.bmp"]), "uploads": [7]}),
         json!({"command": "rate", "images": these(&alice, &["a.bmp"]), "fields": {"stars": -1}}),
         json!({"command": "rate", "images": these(&alice, &["a.bmp"]), "fields": {"stars": 6}}),
         json!({"command": "filter", "images": these(&alice, &["a.bmp"]), "fields": {"recipe": "no-such"}}),
@@ -188,7 +189,7 @@ fn what_the_page_does_is_what_the_commands_do() {
     assert_eq!(heard(&mut news, "image-added")["author"], "alice");
     assert_eq!(alice.names(), ["1.bmp", "<b> 写.bmp"]);
     let twice = browser.add(&[("again.bmp", &one)]);
-    assert_eq!((&twice["already"], &twice["commands"]), (&json!(["1.bmp"]), &json!([])), "{twice}");
+    assert_eq!((&twice["already"], &twice["commands"]), (&json!(["again.bmp"]), &json!([])), "{twice}");
 
     let both = these(&alice, &["1.bmp", "<b> 写.bmp"]);
     let rated = browser.act(&json!({"command": "rate", "images": both, "fields": {"stars": 4}}));
