@@ -164,8 +164,9 @@ export function guestRow(api, link, { terms, look }, reload) {
   async function end() {
     const text = t("Its guests lose the album at once. What they have added stays, and they keep what they have downloaded.");
     const isSure = await confirm({ title: t("End this link?"), text, yes: t("End the link"), danger: true });
-    if (isSure) await change(api, api.post("api/guest-links/end", { id: link.id }), t("The link works no more"));
-    reload();
+    if (!isSure) return;
+    const answer = await change(api, api.post("api/guest-links/end", { id: link.id }), t("The link works no more"));
+    if (answer) reload();
   }
 
   const words = [h("p", null, h("strong", null, h("bdi", null, name))), h("small", { class: "muted" }, terms)];
