@@ -47,7 +47,7 @@ pub(crate) async fn status(
 
 /// `GET /metrics`, in Prometheus's text format. It needs no token, as it tells only numbers.
 pub(crate) async fn metrics(State(lab): State<Lab>) -> Result<Response> {
-    let [waiting, running, dead] = lab.run(count_jobs).await?;
+    let JobCounts { waiting, running, dead } = lab.run(count_jobs).await?;
     let workers = lab.workers().await?.len();
     let mut text = String::new();
     for (name, help, value) in [
@@ -63,15 +63,24 @@ pub(crate) async fn metrics(State(lab): State<Lab>) -> Result<Response> {
     Ok(([(header::CONTENT_TYPE, "text/plain; version=0.0.4")], text).into_response())
 }
 
-/// How many jobs of the whole queue wait, run, and have failed for good.
-fn count_jobs(sql: &mut dyn Sql) -> Result<[i64; 3]> {
+/// Numbers of jobs in the whole queue.
+struct JobCounts {
+    waiting: i64,
+    running: i64,
+    /// Those that have failed for good.
+    dead: i64,
+}
+
+fn count_jobs(sql: &mut dyn Sql) -> Result<JobCounts> {
     // State 0 is open, and state 2 is dead. An open job runs if a worker has it for a time that ends in the future, at `due`.
     let count_open = "SELECT count(*), count(CASE WHEN worker IS NOT NULL AND due > now_ms() THEN 1 END) FROM job WHERE state = 0";
     let open_counts = sql.query(count_open, &[])?;
     let dead_counts = sql.query("SELECT count(*) FROM job WHERE state = 2", &[])?;
     let count = |rows: &[Row], column: usize| rows.first().map_or(Ok(0), |row| row.int(column));
-    let (open, running) = (count(&open_counts, 0)?, count(&open_counts, 1)?);
-    Ok([open - running, running, count(&dead_counts, 0)?])
+    let open = count(&open_counts, 0)?;
+    let running = count(&open_counts, 1)?;
+    let dead = count(&dead_counts, 0)?;
+    Ok(JobCounts { waiting: open - running, running, dead })
 }
 
 /// `GET /healthz`: succeeds as long as the database answers.
