@@ -69,6 +69,7 @@ json_forms! {
 
 pub(super) fn read_fact(json: &str) -> Result<Fact, FactError> {
     let Object(Kind { kind }) = text::read(json).map_err(|e| FactError::Form(e.to_string()))?;
+    // These are the `MEMBER_KINDS`, of which a malformed fact is refused. Any other malformed fact is kept as opaque.
     let member_fact = match kind.as_str() {
         "genesis" => read_genesis(json),
         "grant" => read_grant(json),
@@ -167,8 +168,10 @@ fn read_called(json: &str) -> Option<Fact> {
 fn read_note(json: &str) -> Option<Fact> {
     let NoteJson { image, field, key, value, at, .. } = read_json(json).ok()?;
     // A comment is of the kind `chat`.
+    if field == Field::Comment {
+        return None;
+    }
     checked_note(Note { image, field, key: key.unwrap_or_default(), value, at })
-        .filter(|_| field != Field::Comment)
 }
 
 fn checked_note(note: Note) -> Option<Fact> {
