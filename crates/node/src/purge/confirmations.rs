@@ -123,7 +123,7 @@ impl Purging {
     }
 
     /// Takes in which photos a linked device lacks, and which it keeps. It speaks only for its own user.
-    pub(super) fn note_word(
+    pub(super) fn note_lacked_and_kept(
         &mut self,
         engine: &Engine,
         peer: PublicKey,

@@ -140,7 +140,7 @@ impl Purging {
             let chosen = |flags: Vec<bool>| {
                 photos.iter().zip(flags).filter(|(_, is_set)| *is_set).map(|(photo, _)| *photo)
             };
-            self.note_word(engine, peer, chosen(reply.lacks), chosen(reply.keeps));
+            self.note_lacked_and_kept(engine, peer, chosen(reply.lacks), chosen(reply.keeps));
         }
     }
 

@@ -16,7 +16,7 @@ pub(crate) async fn ask_for_frame(
 ) -> Option<Vec<u8>> {
     let mut replies = net.request(peer, body).await.ok()?;
     let frame = replies.next().await?.ok()?;
-    // Reads the end mark, so that the other side sees an orderly end.
+    // Without its end mark read, the answer would fail on the other side.
     replies.next().await;
     Some(frame)
 }

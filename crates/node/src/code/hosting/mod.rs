@@ -174,7 +174,7 @@ async fn wait_for_guests(
         points.host.read(dht).await;
     }
     loop {
-        // This comes first, as a guest may be looking already.
+        // The addresses are stored first, as a guest may be looking already.
         // A guest speaks first on each connection, so the open port is just one more address.
         let addresses =
             with_open_address(internet.open_address(handle).await, addresses_for_others(dht, punch.port()));

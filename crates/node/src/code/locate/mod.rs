@@ -56,7 +56,13 @@ pub(super) async fn find_central_beside_dht(
         None => None,
     };
     let searched = search(handle, number, is_named, wanted, central_wait, found_in_dht).await;
-    let mut result = searched.map(|former_of_search| former = former.take().or(former_of_search));
+    let mut result = match searched {
+        Ok(former_of_search) => {
+            former = former.or(former_of_search);
+            Ok(())
+        }
+        Err(failure) => Err(failure),
+    };
     let Some(former) = former else { return result };
     if result.is_ok() {
         result = register_account(handle, central_wait).await;

@@ -11,7 +11,6 @@ use chacha20poly1305::{XChaCha20Poly1305, XNonce};
 use crdt::id::PublicKey;
 use crdt::keys::KeyPair;
 use dht::{Dht, Item, SigningKey, VerifyingKey};
-
 use net::punch::PORT_MIN;
 use serde::{Deserialize, Serialize};
 use tokio::time::Instant;

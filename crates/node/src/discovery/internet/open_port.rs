@@ -1,8 +1,8 @@
 //! The *open port*: the port at the home router that leads to this node's listener. The router's owner has forwarded it, or the
 //! router has *mapped* it at our request (docs/troubleshooting/connections.md). With it, others get in even if the router changes ports.
 //!
-//! Whoever waits for somebody holds a *need* (`OpenPort::need`). One task, `keep_mapping`, has a mapping while there is a need. It only ever asks
-//! for the port of the listener for members, and only after `OpenPort::configure` has allowed it.
+//! Whoever waits for somebody holds a *need* (`OpenPort::need`). One task, `keep_mapping`, has a mapping while there is a
+//! need. It only ever asks for the port of the listener for members, and only after `OpenPort::configure` has allowed it.
 //!
 //! A node that has only joined listens on loopback. It opens a listener for other machines only once a router has shown that it
 //! maps ports.
