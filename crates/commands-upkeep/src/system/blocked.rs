@@ -11,7 +11,8 @@ use commands_core::prelude::*;
 /// Blocks the user with this name, also on devices that they add later. If nobody has the name, blocks the known devices
 /// whose keys begin with these digits.
 ///
-/// Without `is_blocked` it ends that. If one device of a blocked user is unblocked, their other known devices stay blocked.
+/// With `is_blocked` false, it unblocks them. If one device of a blocked user is unblocked, their other known devices stay
+/// blocked.
 pub(crate) async fn set_blocked(node: &Handle, name_or_digits: String, is_blocked: bool) -> Result<()> {
     let change_blocks = move |node: &mut Node| {
         let target = find_target(node, &name_or_digits)?;

@@ -232,11 +232,14 @@ impl Show for PeerList {
             }
             cells
         };
-        let mut page = Page::from(lay_out_rows("", &self.peers.iter().map(row).collect::<Vec<_>>()));
-        if self.peers.is_empty() {
-            let (notes, next) = ("no other members yet\n".to_owned(), Some("\0/addUser NAME".to_owned()));
-            page = Page { notes, next, ..Page::default() };
-        }
+        let page = if self.peers.is_empty() {
+            let notes = "no other members yet\n".to_owned();
+            let next = Some("\0/addUser NAME".to_owned());
+            Page { notes, next, ..Page::default() }
+        } else {
+            let rows: Vec<_> = self.peers.iter().map(row).collect();
+            Page::from(lay_out_rows("", &rows))
+        };
         with_offline_notice(page, self.offline)
     }
 }
