@@ -76,6 +76,7 @@ impl Dht {
         let inner = Arc::new(Inner::bind(Ipv4Addr::UNSPECIFIED.into(), all_entry_nodes).await?);
         let inner_v6 = Inner::bind(Ipv6Addr::UNSPECIFIED.into(), entry_nodes).await.ok().map(Arc::new);
 
+        // Collecting the futures into a `JoinSet` starts them as tasks.
         let reader_tasks = std::iter::once(&inner).chain(&inner_v6).cloned().map(read_packets).collect();
         Ok(Self { inner, inner_v6, uses_ipv6: Arc::default(), _reader_tasks: Arc::new(reader_tasks) })
     }

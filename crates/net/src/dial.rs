@@ -48,9 +48,10 @@ async fn dial_while_unlinked(shared: &Arc<Shared>, peer: PublicKey) {
                     // If `Net::forget` cancels the task here, it removes the flag together with the entry of the peer.
                     shared.peers.update_dial(&peer, |dial| dial.is_trying = true);
                     dial_all(shared, peer, addresses).await;
-                    shared
-                        .peers
-                        .update_dial(&peer, |dial| (dial.is_trying, dial.tried_revision) = (false, revision));
+                    shared.peers.update_dial(&peer, |dial| {
+                        dial.is_trying = false;
+                        dial.tried_revision = revision;
+                    });
                     schedule.next_attempt = Instant::now() + schedule.backoff.next_wait();
                     continue;
                 }

@@ -10,7 +10,7 @@ use std::time::Duration;
 
 use tokio_util::sync::CancellationToken;
 
-use super::drawing::{self};
+use super::drawing;
 use super::interrupt::Interrupt;
 use super::preview::PreviewOptions;
 use super::question::ask_and_confirm;

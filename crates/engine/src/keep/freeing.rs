@@ -317,7 +317,7 @@ impl Engine {
         vouched
     }
 
-    /// The same, without any effect.
+    /// As [`Engine::on_asked_to_prove`], without any effect.
     pub fn vouched(&self, peer: PublicKey, id: &AlbumId, blobs: &[BlobHash]) -> BTreeSet<BlobHash> {
         let album = self.album(id).filter(|_| self.may_read(peer, id) && !self.is_quitting(id));
         let Some(album) = album.filter(|_| self.shelf(id).is_none()) else { return BTreeSet::new() };

@@ -246,6 +246,9 @@ impl Holder {
     }
 
     /// Plans whether and when to ask the peer again about a wanted blob whose fetch has ended.
+    ///
+    /// `may_be_false_size`: the fetch relied on the size that the album states, as one of chunks or of several small blobs does.
+    /// If that size is false, a peer that holds the blob answers as if it did not.
     pub(super) fn plan_after_fetch(
         &mut self,
         now: u64,

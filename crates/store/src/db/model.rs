@@ -109,9 +109,9 @@ pub struct VerifyReport {
     pub ops: u64,
     /// Values checked.
     pub values: u64,
-    /// Damaged ops. They are to be deleted and fetched again.
+    /// Damaged ops. [`crate::Db::rebuild`] leaves them out, and they have to be fetched again.
     pub bad_ops: Vec<BadOp>,
-    /// Damaged values. They are to be deleted; some can be made again, others are lost.
+    /// Damaged values. [`crate::Db::rebuild`] leaves them out; some can be made again, others are lost.
     pub bad_values: Vec<BadValue>,
     /// What `PRAGMA integrity_check` says, at most 100 lines. Only [`crate::Db::rebuild`] heals this.
     pub problems: Vec<String>,
