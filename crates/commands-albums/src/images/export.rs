@@ -252,7 +252,7 @@ impl Command for Export {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
-    /// If some images are missing or clash, [`write_images`] returns a failure (exit code 7) that carries the report.
+    /// If some images are missing or clash, it returns a failure (exit code 7) that carries the report.
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album: label, dir, is_archive, select, layout } = self;
         let watched =
