@@ -54,19 +54,50 @@ test("a phone adds to an album with an open invitation only after a yes @desktop
   await alice.run("connections", "--end", "all");
 });
 
-test("another computer asks before it shares the album of a phone @desktop", async ({ page, open, newHome }) => {
+/** Two running computers of one user. Both have the album "camera", which the command makes. */
+async function twoComputers(newHome, ...command) {
   const [desktop, laptop] = [await newHome(), await newHome()];
   const password = ["--password-file", inWorld("password")];
   const { recovery_words: words } = await desktop.run("register", desktop.name, ...password);
   await desktop.start();
-  await desktop.run("--no-lan", "connect", "phone");
+  await desktop.run("--no-lan", ...command);
 
   const wordsFile = inWorld(`${laptop.name}.words`);
   writeFileSync(wordsFile, words);
   await laptop.run("recover", desktop.name, "--words-file", wordsFile, ...password);
   await laptop.start();
   await laptop.run("enter-album", "camera");
-  await expect.poll(async () => (await laptop.run("log")).entries).toHaveLength(2);
+  const { entries } = await desktop.run("log", "--album", "camera");
+  await expect.poll(async () => (await laptop.run("log")).entries).toHaveLength(entries.length);
+  return [desktop, laptop];
+}
+
+test("the album of a phone is not called private until the other computer has answered @desktop", async ({ page, open, newHome }) => {
+  const [desktop, laptop] = await twoComputers(newHome, "create-album", "camera");
+  const unsure = "Anybody whom another of your computers may have let in";
+  await laptop.stop();
+
+  await open(desktop, "#/browsers");
+  await press(page, "Connect a phone");
+  await page.getByLabel("Its photos go to").selectOption({ label: "camera" });
+  await press(page, "Show the code");
+  const question = page.getByRole("dialog", { name: "Share future photos too?" });
+  await expect(question).toContainText(unsure);
+  await press(question, "Share anyway");
+
+  const code = page.getByRole("dialog", { name: "Scan this in the Nextcloud app" });
+  await expect(code).toContainText(`Adds to camera (${unsure}).`);
+  await press(code, "Done");
+  await expect(page.locator(".connection")).toContainText(`Adds to camera (${unsure}).`);
+
+  await laptop.start();
+  await expect.poll(async () => (await desktop.run("connections")).connections[0].further, { timeout: 30_000 }).toBeUndefined();
+  await page.reload();
+  await expect(page.locator(".connection")).toContainText("Adds to camera (Only you).");
+});
+
+test("another computer asks before it shares the album of a phone @desktop", async ({ page, open, newHome }) => {
+  const [desktop, laptop] = await twoComputers(newHome, "connect", "phone");
   await desktop.stop();
 
   await open(laptop, "#/albums");

@@ -5,6 +5,8 @@ pub(crate) const GUEST_PLACE: &str = "a guest link";
 
 /// The key of the first note about phones (`entrances/phone_notes.rs`).
 pub(crate) const SET_UP_FOR_PHONES: &str = "phones";
+/// Begins the key of a note about phones that waits for the answer of one computer.
+pub(crate) const UNHEARD: &str = "unheard ";
 
 pub(crate) fn is_permit(key: &str) -> bool {
     id_in(key) == key

@@ -4,7 +4,7 @@ use crdt::note::people::{HIDDEN, NO};
 use crdt::note::{Field, Note};
 
 use super::effects::short_name;
-use crate::changes::link_notes::{GUEST_PLACE, SET_UP_FOR_PHONES, is_permit};
+use crate::changes::link_notes::{GUEST_PLACE, SET_UP_FOR_PHONES, UNHEARD, is_permit};
 use crate::prelude::*;
 
 /// The notes of one field that a command wrote or took back.
@@ -99,6 +99,9 @@ impl Notes {
                 let asks_for_end = notes.iter().any(|note| is_permit(&note.key));
                 if asks_for_end { "took back a link to the album" } else { "updated the state of a link" }
                     .to_owned()
+            }
+            [note, ..] if self.field == Field::Source && note.key.starts_with(UNHEARD) => {
+                "confirmed on another computer that phones add to the album".to_owned()
             }
             _ if self.field == Field::Source => "took back a note about phones".to_owned(),
             [note] if self.count == 1 && !self.field.is_of_album() => {

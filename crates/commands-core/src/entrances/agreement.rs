@@ -5,16 +5,59 @@ use node::vaults::open_seats;
 
 use super::ConnectionKind;
 use super::audience::{AlbumAudience, other_members};
-use super::phone_notes::{agreed_ids, may_be_shared_unasked, seats_elsewhere};
+use super::phone_notes::{agreed_ids, may_be_shared_elsewhere, may_be_shared_unasked, seats_elsewhere};
 use crate::prelude::*;
 
 /// Stands for whomever another of the user's computers may have let in without asking.
 const SHARED_ELSEWHERE: &str = "shared elsewhere";
 
 /// The ids of the open seats of all invitations to an album that are known here.
-pub fn invited_ids(node: &Node, album: &Album) -> Vec<String> {
+fn invited_ids(node: &Node, album: &Album) -> Vec<String> {
     let known_here = open_seats(node, album).into_iter().map(|seat| seat.hex());
     known_here.chain(seats_elsewhere(node, album)).collect()
+}
+
+/// Those who may get what a connection sends, although the album's audience cannot name them.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+pub struct FurtherAudience {
+    /// Whether an invitation is open, so that more people may come.
+    pub has_invitation: bool,
+    /// Whether another of the user's computers may have shared the album without this one knowing yet.
+    pub may_be_shared: bool,
+}
+
+impl FurtherAudience {
+    pub fn of(kind: ConnectionKind, node: &Node, album: &Album) -> Self {
+        FurtherAudience {
+            has_invitation: !invited_ids(node, album).is_empty(),
+            may_be_shared: kind == ConnectionKind::Phone && may_be_shared_elsewhere(node, album),
+        }
+    }
+
+    pub fn is_empty(&self) -> bool {
+        *self == Self::default()
+    }
+
+    /// `bob, and whoever has an invitation`. It is `None` if nobody but the user sees the files.
+    pub fn text_after(&self, known: &AlbumAudience) -> Option<String> {
+        let mut parts = Vec::new();
+        if !known.is_empty() {
+            parts.push(known.text());
+        }
+        if self.has_invitation {
+            parts.push("whoever has an invitation".to_owned());
+        }
+        if self.may_be_shared {
+            parts.push("anybody whom another of your computers may have let in".to_owned());
+        }
+        (!parts.is_empty()).then(|| parts.join(", and "))
+    }
+}
+
+/// All who would see a photo that a phone adds now, in words. It is `None` only if the album is private.
+pub fn phone_audience_text(node: &Node, album: &Album) -> Option<String> {
+    let further = FurtherAudience::of(ConnectionKind::Phone, node, album);
+    further.text_after(&AlbumAudience::of_new_photos(node, album))
 }
 
 /// Who may see what a connection sends, by the ids of members, of links and TVs, and of the seats of invitations.

@@ -1,16 +1,19 @@
 //! Keeps the guest links of a home in step with what their albums say of them. It ends a link that has lost its permit, and tells
-//! the members of each link that has ended (`announcements.rs`).
+//! the members of each link that has ended (`announcements.rs`). It also answers the user's computers that wait to hear
+//! who sees an album (`phone_notes.rs`).
 
 use super::announcements::{Retraction, has_permit, retract};
 use super::shared_album::shared_album;
 use super::{GalleryFolder, Guest, change_record, tv_announcing};
 use crate::prelude::*;
 
-/// It does not wake the node unless a guest link or a TV is announced.
 pub async fn catch_up(node: &Handle, folder: &GalleryFolder) -> Result<()> {
     let folder = folder.clone();
     let record = blocking(move || folder.read()).await?;
     tv_announcing::catch_up(node, &record.televisions).await?;
+
+    // This comes after the TVs, because the answer says that the album tells of all who see it through this computer.
+    super::phone_notes::answer_other_computers(node).await?;
 
     let mut guests = record.guests;
     guests.retain(|guest| guest.announced_in.is_some());

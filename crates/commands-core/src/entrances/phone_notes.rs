@@ -7,13 +7,15 @@
 //! | key of the note | what it says |
 //! |---|---|
 //! | `phones` | The album is set up for phones. This outlasts a connection, because the next phone goes to the same album. |
+//! | `unheard DEVICE` | That computer may have shared the album before it had the note `phones`. It removes this note itself. |
 //! | `agreed ID` | The user has agreed that this member, link or seat of an invitation gets what the phones add. |
 //! | `seat ID UNTIL` | The writer has an invitation code with this seat. Nothing else in an album tells of a code. |
 
+use crdt::id::PublicKey;
 use crdt::note::{Field, Note, NoteView};
 use node::vaults::seats_of_own_codes;
 
-use crate::changes::link_notes::SET_UP_FOR_PHONES;
+use crate::changes::link_notes::{SET_UP_FOR_PHONES, UNHEARD};
 use crate::prelude::*;
 
 const AGREED: &str = "agreed ";
@@ -30,13 +32,35 @@ fn is_set_up(node: &Snapshot, album: &Album) -> bool {
     own_notes(node, album).iter().any(|view| view.note.key == SET_UP_FOR_PHONES)
 }
 
+fn other_computers(node: &Snapshot) -> impl Iterator<Item = PublicKey> {
+    let in_use = node
+        .my_devices()
+        .filter(|(device, known)| !node.is_device_revoked(&known.certificate.user(), device));
+    in_use.map(|(device, _)| *device)
+}
+
 fn has_other_computers(node: &Snapshot) -> bool {
-    node.my_devices().any(|(device, known)| !node.is_device_revoked(&known.certificate.user(), device))
+    other_computers(node).next().is_some()
+}
+
+fn unheard_key(computer: PublicKey) -> String {
+    format!("{UNHEARD}{}", computer.hex())
+}
+
+fn is_unheard(node: &Snapshot, album: &Album, computer: PublicKey) -> bool {
+    own_notes(node, album).iter().any(|view| view.note.key == unheard_key(computer))
 }
 
 /// Whether another of the user's computers may have shared the album, with no reason to ask about phones.
 pub fn may_be_shared_unasked(node: &Snapshot, album: &Album) -> bool {
     has_other_computers(node) && !is_set_up(node, album)
+}
+
+/// Whether the album may have an audience that is not known here. The note `phones` alone does not end that doubt, because it
+/// binds a computer only from the moment when it arrives there.
+pub(super) fn may_be_shared_elsewhere(node: &Snapshot, album: &Album) -> bool {
+    may_be_shared_unasked(node, album)
+        || other_computers(node).any(|computer| is_unheard(node, album, computer))
 }
 
 /// Whether a phone may add to the album through another of the user's computers.
@@ -69,8 +93,17 @@ pub fn is_note_of_seat(fact: &Fact) -> bool {
     matches!(fact, Fact::Note(note) if note.field == Field::Source && note.key.starts_with(SEAT))
 }
 
+/// What the user's other computers may have done with an album so far.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub enum AlbumPast {
+    /// They may have shared it.
+    Unknown,
+    /// It has just been made here.
+    Empty,
+}
+
 /// Makes the user's other computers ask before they share the album with this id.
-pub async fn set_up_for_phones(node: &Handle, album: String) -> Result<()> {
+pub async fn set_up_for_phones(node: &Handle, album: String, past: AlbumPast) -> Result<()> {
     let id = album.clone();
     let write = move |node: &mut Node| {
         let album = node.album(Some(&id))?;
@@ -78,11 +111,29 @@ pub async fn set_up_for_phones(node: &Handle, album: String) -> Result<()> {
             return Ok(None);
         }
 
-        let note = Note::about_phones(SET_UP_FOR_PHONES, clock_ms());
-        edit_by(node, Origin::Background, album.id(), vec![note.into()], Vec::new())
+        let mut keys = vec![SET_UP_FOR_PHONES.to_owned()];
+        if past == AlbumPast::Unknown {
+            keys.extend(other_computers(node).map(unheard_key));
+        }
+
+        let notes = keys.iter().map(|key| Note::about_phones(key, clock_ms()).into());
+        edit_by(node, Origin::Background, album.id(), notes.collect(), Vec::new())
     };
     wait_until_stored(node.with(write).await??).await?;
     note_sharing(node, album, Vec::new()).await
+}
+
+/// Answers in each album in which the user's other computers wait to hear from this one.
+pub(super) async fn answer_other_computers(node: &Handle) -> Result<()> {
+    let find_waiting = |node: &mut Node| {
+        let is_waiting = |album: &&Album| node.device().is_some_and(|own| is_unheard(node, album, own));
+        node.engine.albums().filter(is_waiting).map(|album| album.id().hex()).collect::<Vec<_>>()
+    };
+    for album in node.with(find_waiting).await? {
+        // An album that takes no note now does not hold up the others.
+        let _ = note_sharing(node, album, Vec::new()).await;
+    }
+    Ok(())
 }
 
 /// Tells the user's other computers which codes are open here, and to whom the user has just agreed. It does nothing unless the album
@@ -97,14 +148,16 @@ pub async fn note_sharing(node: &Handle, album: String, agreed: Vec<String>) -> 
         let mut new_keys: BTreeSet<String> =
             seats.map(|(seat, until)| format!("{SEAT}{} {until}", seat.hex())).collect();
 
-        // A seat that is noted already needs no new note, and one that has closed loses its note.
-        let mut closed = Vec::new();
+        let mut outdated = Vec::new();
         for NoteView { id, note, .. } in own_notes(node, album) {
-            if note.key.starts_with(SEAT)
-                && node.engine.is_own_actor(&id.actor)
-                && !new_keys.remove(&note.key)
-            {
-                closed.push(id);
+            // A seat that is noted already needs no new note, and one that has closed loses its note.
+            let is_own_seat = note.key.starts_with(SEAT) && node.engine.is_own_actor(&id.actor);
+            let has_closed = is_own_seat && !new_keys.remove(&note.key);
+
+            // Whoever gets this edit also has all that was done here before it, so nothing is unheard any more.
+            let is_answered = node.device().is_some_and(|own| note.key == unheard_key(own));
+            if has_closed || is_answered {
+                outdated.push(id);
             }
         }
         if may_be_fed_elsewhere(node, album) {
@@ -112,7 +165,7 @@ pub async fn note_sharing(node: &Handle, album: String, agreed: Vec<String>) -> 
         }
 
         let notes = new_keys.iter().map(|key| Note::about_phones(key, clock_ms()).into());
-        edit_by(node, Origin::Background, album.id(), notes.collect(), closed)
+        edit_by(node, Origin::Background, album.id(), notes.collect(), outdated)
     };
     wait_until_stored(node.with(write).await??).await
 }

@@ -13,7 +13,7 @@ use super::sent_files::album_with;
 use commands_albums::images::add_image::stated::Stated;
 use commands_albums::images::add_image::{AddImage, AddedImages, FoundBy};
 use commands_albums::images::watch_folder::is_fault_of_file;
-use commands_core::entrances::phone_notes::{may_be_shared_unasked, set_up_for_phones};
+use commands_core::entrances::phone_notes::{AlbumPast, may_be_shared_unasked, set_up_for_phones};
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::entrances::{Agreement, ConnectionKind};
 use commands_core::prelude::*;
@@ -197,7 +197,7 @@ impl Command for AddReceived {
 
         // The album may have been connected by 0.1.3, or may continue another one. An unsure album gets its note only with a yes.
         if self.kind == ConnectionKind::Phone && !is_unsure {
-            set_up_for_phones(node, id.hex()).await?;
+            set_up_for_phones(node, id.hex(), AlbumPast::Unknown).await?;
         }
 
         let folder = self.folder.clone();

@@ -8,11 +8,12 @@ use rand::Rng as _;
 use super::connections::{ConnectionEntry, entries};
 use super::feeders::everybody_in;
 use commands_albums::albums::create_album::CreateAlbum;
-use commands_core::entrances::phone_notes::{may_be_shared_unasked, set_up_for_phones};
+use commands_core::entrances::phone_notes::{AlbumPast, set_up_for_phones};
 use commands_core::entrances::shared_album::{require_right, shared_album};
 use commands_core::entrances::{
     Agreement, Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE, URL_COLUMNS,
-    change_record, checked_label, folder_of, lan_address, new_secret, secret_hash, unserved_note,
+    change_record, checked_label, folder_of, lan_address, new_secret, phone_audience_text, secret_hash,
+    unserved_note,
 };
 use commands_core::prelude::*;
 
@@ -100,9 +101,6 @@ pub struct NewConnection {
     /// Whether `strip_gps` changes what it sends.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub strips_places: bool,
-    /// Whether another of the user's computers may have shared the album, so that its audience may be larger than stated.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub may_be_shared: bool,
 }
 
 /// 90 random bits, in small letters that are easy to tell apart and to type on a phone.
@@ -158,7 +156,7 @@ fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Resul
 }
 
 /// The id of the last of the `earlier` albums that is still private, whatever it is called now. Else that of `camera`, which is
-/// made if need be. If others may see an album of that name, it is `camera 2`, and so on.
+/// made if need be. If others may see an album of that name, it is `camera 2`, and so on. The album is then set up for phones.
 async fn private_album(
     node: &Handle,
     maker: String,
@@ -168,7 +166,7 @@ async fn private_album(
     let choose = move |node: &mut Node| {
         let is_private = |album: &&Album| {
             let may_add = shared_album(node, &album.id().hex(), &maker).is_ok();
-            may_add && Agreement::to_everybody_in(node, album).is_empty()
+            may_add && phone_audience_text(node, album).is_none()
         };
         let mut earlier = earlier.iter().rev().filter_map(|id| node.engine.album(&AlbumId::from_hex(id)?));
         if let Some(album) = earlier.find(is_private) {
@@ -188,9 +186,11 @@ async fn private_album(
     };
     let (private, name, current) = node.with(choose).await?;
     if let Some(id) = private {
+        set_up_for_phones(node, id.clone(), AlbumPast::Unknown).await?;
         return Ok(id);
     }
     let made = Box::pin(CreateAlbum::new(name).run(node, progress_sender)).await?;
+    set_up_for_phones(node, made.album_id.clone(), AlbumPast::Empty).await?;
     node.with(move |node| node.set_current(current.or(node.current_album))).await?;
     Ok(made.album_id)
 }
@@ -215,17 +215,16 @@ impl Command for Connect {
             let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
             let album = album.map(|label| node.album(Some(&label))).transpose()?;
             album.map(|album| require_right(node, album)).transpose()?;
-            let may_be_shared = is_phone && album.is_some_and(|album| may_be_shared_unasked(node, album));
             let album = album.map(|album| album.id().hex());
-            Ok::<_, Failure>((album, may_be_shared, user.hex(), node.lan_address, node.config.mdns))
+            Ok::<_, Failure>((album, user.hex(), node.lan_address, node.config.mdns))
         };
-        let (mut album, may_be_shared, maker, lan, has_name) = node.with(look).await??;
+        let (mut album, maker, lan, has_name) = node.with(look).await??;
         let mut former_albums = Vec::new();
         let mut agreement = Agreement::default();
         if let Some(album) = &album {
             // A yes to what other computers may have done ends with this note, so it is written first.
             if is_phone {
-                set_up_for_phones(node, album.clone()).await?;
+                set_up_for_phones(node, album.clone(), AlbumPast::Unknown).await?;
             }
             agreement = everybody_in(node, album.clone()).await?;
         } else if is_phone && !is_renewed {
@@ -233,7 +232,6 @@ impl Command for Connect {
             let record = blocking(move || folder.read()).await?;
             former_albums = albums_of_phones(&record);
             let chosen = private_album(node, maker.clone(), former_albums.clone(), progress_sender).await?;
-            set_up_for_phones(node, chosen.clone()).await?;
 
             // An album that takes the place of earlier ones keeps out what was removed there, for its later phones too.
             former_albums.retain(|id| *id != chosen);
@@ -317,7 +315,6 @@ impl Command for Connect {
             dav,
             fingerprint,
             is_renewed,
-            may_be_shared,
             strips_places: strip_gps && connection.album.is_some(),
             connection,
         })
@@ -327,9 +324,6 @@ impl Command for Connect {
 impl Show for NewConnection {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let mut notes = format!("it {}\n", self.connection.rights_text());
-        if self.may_be_shared {
-            notes += "others see it too if another of your computers has shared it since they last synced\n";
-        }
         if self.is_renewed {
             notes += "it keeps its name and its files; its old password or address no longer works\n";
         }

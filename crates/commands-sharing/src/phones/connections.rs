@@ -6,10 +6,10 @@ use node::custody::Custody;
 use node::health::jobs::JobKind;
 
 use super::received::warnings::{Condition, Intake};
-use commands_core::entrances::phone_notes::set_up_for_phones;
+use commands_core::entrances::phone_notes::{AlbumPast, set_up_for_phones};
 use commands_core::entrances::{
-    Agreement, AlbumAudience, ConnectionKind, DavConnection, Ending, GalleryFolder, Record, URL_COLUMNS,
-    change_record, folder_of, invited_ids, time_text, unserved_note,
+    Agreement, AlbumAudience, ConnectionKind, DavConnection, Ending, FurtherAudience, GalleryFolder, Record,
+    URL_COLUMNS, change_record, folder_of, time_text, unserved_note,
 };
 use commands_core::prelude::*;
 
@@ -58,6 +58,9 @@ pub struct ConnectionList {
     /// In the reply to `Feeders`: the album's name, if anything may add to it, here or on another computer.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub fed_album: Option<String>,
+    /// In the same reply: who would get a phone's files besides that album's audience.
+    #[serde(default, skip_serializing_if = "FurtherAudience::is_empty")]
+    pub further: FurtherAudience,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -70,9 +73,9 @@ pub struct ConnectionEntry {
     pub album_id: Option<String>,
     /// Who else sees them there; `null` if the album takes none.
     pub audience: Option<AlbumAudience>,
-    /// Whether an invitation to that album is open, so that more people may come.
-    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
-    pub has_invitation: bool,
+    /// Who may see them besides.
+    #[serde(default, skip_serializing_if = "FurtherAudience::is_empty")]
+    pub further: FurtherAudience,
     /// Number of that album's members, and of its images that are not known to be on two machines.
     pub members: u64,
     pub unsafe_images: u64,
@@ -148,7 +151,7 @@ async fn agree_to_everybody(node: &Handle, id: String) -> Result<Agreement> {
     };
 
     if kind == ConnectionKind::Phone {
-        set_up_for_phones(node, album.clone()).await?;
+        set_up_for_phones(node, album.clone(), AlbumPast::Unknown).await?;
     }
     super::feeders::everybody_in(node, album).await
 }
@@ -163,14 +166,15 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
     };
     let mut entries: Vec<ConnectionEntry> = blocking(read).await;
 
-    let add_invitations = move |node: &mut Node| {
+    let add_further = move |node: &mut Node| {
         for entry in &mut entries {
             let album = entry.album_id.as_deref().and_then(|id| node.album(Some(id)).ok());
-            entry.has_invitation = album.is_some_and(|album| !invited_ids(node, album).is_empty());
+            entry.further =
+                album.map(|album| FurtherAudience::of(entry.kind, node, album)).unwrap_or_default();
         }
         entries
     };
-    let mut entries = node.with(add_invitations).await?;
+    let mut entries = node.with(add_further).await?;
 
     let add_albums = move |node: &Snapshot| {
         for (entry, is_closed) in entries.iter_mut().zip(closed) {
@@ -211,7 +215,7 @@ impl ConnectionEntry {
             album: connection.album.as_deref().map(human::short_id),
             album_id: connection.album.clone(),
             audience: None,
-            has_invitation: false,
+            further: FurtherAudience::default(),
             members: 0,
             unsafe_images: 0,
             may_see: connection.may_see,
@@ -241,11 +245,10 @@ impl ConnectionEntry {
     pub(super) fn rights_text(&self) -> String {
         let who = match &self.audience {
             None => "not here any more".to_owned(),
-            Some(audience) if audience.is_empty() && self.has_invitation => {
-                "seen by whoever has an invitation".to_owned()
-            }
-            Some(audience) if audience.is_empty() => audience.text(),
-            Some(audience) => format!("seen by {}", audience.text()),
+            Some(audience) => match self.further.text_after(audience) {
+                Some(others) => format!("seen by {others}"),
+                None => audience.text(),
+            },
         };
         let adds = self
             .album
@@ -337,7 +340,8 @@ impl Command for Connections {
             Ok((listed, ended))
         })
         .await?;
-        Ok(ConnectionList { connections: entries(node, record).await?, ended, fed_album: None })
+        let connections = entries(node, record).await?;
+        Ok(ConnectionList { connections, ended, fed_album: None, further: FurtherAudience::default() })
     }
 }
 

@@ -6,8 +6,10 @@
 //! Effects of `Feeders`: none.
 
 use super::connections::{ConnectionList, entries};
-use commands_core::entrances::phone_notes::{may_be_fed_elsewhere, may_be_shared_unasked, note_sharing};
-use commands_core::entrances::{Agreement, AlbumAudience, ConnectionKind, Record, change_record, folder_of};
+use commands_core::entrances::phone_notes::{may_be_fed_elsewhere, note_sharing};
+use commands_core::entrances::{
+    Agreement, ConnectionKind, FurtherAudience, Record, change_record, folder_of, phone_audience_text,
+};
 use commands_core::prelude::*;
 use commands_core::reveals::Revealed;
 
@@ -51,18 +53,9 @@ impl PhoneWarning {
         let Revealed::Album(SharedAlbum::ForNewPhone(album)) = request.revealed() else { return None };
         let describe = move |node: &mut Node| {
             let album = node.album(Some(&album)).ok()?;
-            let audience = AlbumAudience::of_new_photos(node, album);
-            let elsewhere = "anybody whom another of your computers may have let in";
-            let who = match (audience.is_empty(), may_be_shared_unasked(node, album)) {
-                (true, true) => elsewhere.to_owned(),
-                (true, false) => "whoever has an invitation".to_owned(),
-                (false, true) => format!("{}, and {elsewhere}", audience.text()),
-                (false, false) => audience.text(),
-            };
-
+            let who = phone_audience_text(node, album)?;
             let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
-            let text = format!("all that the phone sends to {name} is seen by {who}\n");
-            (!Agreement::to_everybody_in(node, album).is_empty()).then_some(text)
+            Some(format!("all that the phone sends to {name} is seen by {who}\n"))
         };
         let text = node.with(describe).await.ok()?;
         Some(PhoneWarning { text, prompt: "Connect it?", sharing: None })
@@ -138,9 +131,11 @@ impl Feeders {
         };
         let describe = move |node: &mut Node| {
             let album = node.album(label.as_deref())?;
-            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), may_be_fed_elsewhere(node, album)))
+            let further = FurtherAudience::of(ConnectionKind::Phone, node, album);
+            let is_fed_elsewhere = may_be_fed_elsewhere(node, album);
+            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), further, is_fed_elsewhere))
         };
-        let (id, name, is_fed_elsewhere) = node.with(describe).await??;
+        let (id, name, further, is_fed_elsewhere) = node.with(describe).await??;
 
         let folder = folder_of(node).await?;
         let mut record: Record = blocking(move || folder.read()).await?;
@@ -148,7 +143,7 @@ impl Feeders {
 
         let fed_album = (is_fed_elsewhere || !record.connections.is_empty()).then_some(name);
         let connections = entries(node, record).await?;
-        Ok((id, ConnectionList { connections, ended: Vec::new(), fed_album }))
+        Ok((id, ConnectionList { connections, ended: Vec::new(), fed_album, further }))
     }
 }
 

@@ -1,6 +1,6 @@
 // The apps of phones that send their photos here, and the file managers that show the albums: connects one more, and ends one.
 
-import { home } from "../core/api.js";
+import { albumApi, home } from "../core/api.js";
 import { closed, confirm, dialog } from "../core/dialogs.js";
 import { button, fillList, h, icon, oneAtATime } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
@@ -14,10 +14,23 @@ import { qrCode, right } from "./parts.js";
 /** @typedef {import("../../replies.js").ConnectionEntry} Connection */
 /** @typedef {import("../../replies.js").NewConnection} NewConnection */
 
+/**
+ * All who may see what a connection sends to an album.
+ * @param {{name: string, audience: import("./audience.js").Audience}} album
+ * @param {Connection["further"]} further
+ */
+function onlookersText(album, further) {
+  const others = [
+    !isPrivate(album.audience) && seenByText(album),
+    further?.has_invitation && t("Whoever has an invitation"),
+    further?.may_be_shared && t("Anybody whom another of your computers may have let in"),
+  ];
+  return others.filter(Boolean).join(" · ") || t("Only you");
+}
+
 /** @param {Connection} connection */
-function rightsOf({ album, audience, has_invitation: hasInvitation, may_see: maySee }) {
-  const isOnlyInvited = audience && isPrivate(audience) && hasInvitation;
-  const seenBy = album && audience && (isOnlyInvited ? t("Whoever has an invitation") : seenByText({ name: album, audience }));
+function rightsOf({ album, audience, further, may_see: maySee }) {
+  const seenBy = album && audience && onlookersText({ name: album, audience }, further);
   const adds = seenBy ? t("Adds to {album} ({who}).", { album, who: seenBy }) : t("Its album is not here any more.");
   return [album && adds, maySee && t("Reads all albums.")].filter(Boolean).join(" ");
 }
@@ -33,8 +46,8 @@ async function confirmAudience(albumId) {
   const album = (await home.get("api/home")).albums.find(({ id }) => id === albumId);
   if (!album) return false;
 
-  // The node asks about an album without an audience only if an invitation to it is open, or another computer may have shared it.
-  const who = isPrivate(album.audience) ? t("Whoever has an invitation, or was let in by another of your computers") : seenByText(album);
+  const { further } = await albumApi(album.id).run("feeders");
+  const who = onlookersText(album, further);
   const text = [h("p", null, t("Others see all that the phone sends to {album}:", { album: album.name })), h("p", null, who)];
   return confirm({ title: t("Share future photos too?"), text, yes: t("Share anyway"), danger: true });
 }

@@ -189,7 +189,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     reply::<NewConnection>(
         "id url lasting_url dav user password code fingerprint connection is_renewed strips_places",
     ),
-    reply::<ConnectionList>("connections ended fed_album"),
+    reply::<ConnectionList>("connections ended fed_album further"),
     reply::<TvAddress>("url album reach served until"),
     reply::<TvEntry>("id url machine album album_id label served made until"),
     reply::<GuestLinkEntry>(

@@ -77,7 +77,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         album_id: Some(HASH.into()),
         members: 1,
         audience: Some(AlbumAudience::default()),
-        has_invitation: false,
+        further: Default::default(),
         unsafe_images: 12,
         may_see: false,
         url: "https://192.168.1.20:24003".into(),
@@ -97,7 +97,6 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         unserved_warning: None,
     };
     let connected = NewConnection {
-        may_be_shared: false,
         id: connection.id.clone(),
         url: connection.url.clone(),
         lasting_url: Some("https://calotype-5d4140.local:24003".into()),
@@ -227,6 +226,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 connections: vec![connection],
                 ended: vec!["2c26b46b".into()],
                 fed_album: None,
+                further: Default::default(),
             }),
         ),
         (

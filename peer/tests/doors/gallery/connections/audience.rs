@@ -6,6 +6,8 @@ use super::{Phone, camera};
 use crate::readers::are_installed;
 use crate::world::{Home, Up, World, bmp, wait_for};
 
+const UNSURE: &str = "adds to camera (seen by anybody whom another of your computers may have let in)";
+
 /// Waits until Alice's server has tried in vain to add the phone's files.
 fn wait_for_attempt(world: &World, phone: &Phone) {
     let summary = world.path(&format!("alice/gallery/connections/{}/summary.json", phone.told("id")));
@@ -106,14 +108,48 @@ fn an_album_that_another_computer_may_have_shared_is_not_private() {
     assert!(unnamed.err.contains("adds to camera 2 (only you)"), "{unnamed:?}");
 
     let agreed = alice.run(&["connect", "phone", "--album", "camera", "--yes"], "");
-    assert!(agreed.err.contains("others see it too if another of your computers"), "{agreed:?}");
+    assert!(agreed.err.contains(UNSURE), "{agreed:?}");
+
+    // The yes has not made the album private, for this phone or for the next.
+    assert!(alice.ok(&["connections"]).contains(UNSURE));
+    assert_eq!(alice.run(&["connect", "phone", "--album", "camera"], "").code, 2);
+    let unnamed = alice.run(&["connect", "phone"], "");
+    assert!(unnamed.err.contains("adds to camera 2 (only you)"), "{unnamed:?}");
+
     alice.ok(&["online"]);
-    wait_for("Bob", || alice.ok(&["connections"]).contains("seen by bob").then_some(()));
+    wait_for("Bob", || alice.ok(&["connections"]).contains("adds to camera (seen by bob)").then_some(()));
 
     // The new album stays the one for phones.
     alice.ok(&["connections", "--end", "all"]);
     let next = alice.run(&["connect", "phone"], "");
     assert!(next.err.contains("adds to camera 2 (only you)"), "{next:?}");
+}
+
+#[test]
+fn an_album_is_private_once_the_other_computer_has_told_of_its_codes() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice"]), world.home("alice"));
+    alice.ok(&["create-album", "camera"]);
+    let (laptop, _laptop_up) = laptop_with_camera(&world);
+
+    // The album has no trace of this code, so equal logs say nothing about it.
+    let invitation = laptop.json(&["invite", "--album", "camera"]);
+    laptop.ok(&["offline"]);
+    alice.ok(&["connect", "phone", "--album", "camera", "--yes"]);
+    assert!(alice.ok(&["connections"]).contains(UNSURE));
+    assert!(!is_held(&alice));
+
+    laptop.ok(&["online"]);
+    wait_for("the answer", || {
+        let list = alice.ok(&["connections"]);
+        assert!(!list.contains("only you"), "{list}");
+        list.contains("adds to camera (seen by whoever has an invitation)").then_some(())
+    });
+    assert!(is_held(&alice));
+
+    laptop.ok(&["invite", "--cancel", &invitation["number"].to_string()]);
+    wait_for("the end", || alice.ok(&["connections"]).contains("adds to camera (only you)").then_some(()));
+    assert!(!is_held(&alice));
 }
 
 #[test]
