@@ -151,6 +151,17 @@ people() {
   held "with people who were named, renamed, merged, hidden and forgotten the digests are equal"
 }
 
+# phone USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
+phone() {
+  new does "$1" --no-lan connect phone --album trip --yes
+  meet new "$1" old "$2"
+  new as "$1" log | grep -q '"key":"phones"' || fail "the album has no note about phones"
+  old does "$2" log
+  old as "$2" held | grep -q '"held":\[\]' || fail "the old program holds the note: $(old as "$2" held)"
+  new does "$1" connections --end all
+  held "with the note about phones the digests are equal"
+}
+
 # versions USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 versions() {
   local version
@@ -287,7 +298,7 @@ share() {
     held "the old program verifies a version with another background"
   fi
   links "$@"
-  for story in apart late_preview shown_edit everyday_edits merged_edit edits_of_two_releases people notes versions; do
+  for story in apart late_preview shown_edit everyday_edits merged_edit edits_of_two_releases people phone notes versions; do
     if [ "$a" = new ]; then "$story" "$owner" "$guest"; else "$story" "$guest" "$owner"; fi
   done
   shutting_out "$@"
