@@ -248,6 +248,11 @@ shutting_out() {
   meet "$1" "$2" "$3" "$third"
   meet "$1" "$2" "$3" "$laptop"
 
+  if [ "$1" = new ]; then
+    new as "$2" --no-lan connect phone | grep -q '"may_be_shared":true' || fail "a phone's album is called private beside an old laptop"
+    new does "$2" connections --end all
+  fi
+
   "$1" does "$2" remove-user "$third" --yes
   "$1" does "$2" revoke-device laptop --yes --password-file "$WORLD/password"
   meet "$@"

@@ -29,6 +29,8 @@ pub enum SharedAlbum {
     OfLink(String),
     /// The one to which a new phone is to add, whoever sees it already.
     ForNewPhone(String),
+    /// The one to which the connection with this id is to add, whoever sees it by now.
+    OfConnection(String),
 }
 
 /// A photo of which more would be seen than its edit shows.

@@ -17,21 +17,21 @@ test("a phone adds to an album with a link only after a yes @desktop", async ({ 
 
   await press(page, "Connect a phone");
   await press(page, "Show the code");
-  await expect(code).toContainText("Adds to camera 2 (Only you).");
+  await expect(code).toContainText("Adds to camera 2. Who sees it: Only you.");
   await press(code, "Done");
 
   await press(page, "Connect a phone");
   await page.getByLabel("Its photos go to").selectOption(album.id);
   await press(page, "Show the code");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
-  await expect(question).toContainText("camera is public: whoever has a link from alice sees new photos.");
+  await expect(question).toContainText("Whoever has a link from alice");
   await press(question, "Cancel");
   await expect(page.getByRole("alert")).toContainText("Nothing was shared.");
   expect((await alice.run("connections")).connections).toHaveLength(1);
 
   await press(page, "Show the code");
   await press(question, "Share anyway");
-  await expect(code).toContainText("Adds to camera (camera is public");
+  await expect(code).toContainText("Adds to camera. Who sees it: Whoever has a link from alice.");
   await alice.run("connections", "--end", "all");
   await album.run(alice, "guest-links", "--end", "all");
   for (const command of ["delete-album", "quit-album"]) await alice.attempt("--no-sync", "--yes", command, "camera 2");
@@ -86,14 +86,14 @@ test("the album of a phone is not called private until the other computer has an
   await press(question, "Share anyway");
 
   const code = page.getByRole("dialog", { name: "Scan this in the Nextcloud app" });
-  await expect(code).toContainText(`Adds to camera (${unsure}).`);
+  await expect(code).toContainText(`Adds to camera. Who sees it: ${unsure}.`);
   await press(code, "Done");
-  await expect(page.locator(".connection")).toContainText(`Adds to camera (${unsure}).`);
+  await expect(page.locator(".connection")).toContainText(`Adds to camera. Who sees it: ${unsure}.`);
 
   await laptop.start();
   await expect.poll(async () => (await desktop.run("connections")).connections[0].further, { timeout: 30_000 }).toBeUndefined();
   await page.reload();
-  await expect(page.locator(".connection")).toContainText("Adds to camera (Only you).");
+  await expect(page.locator(".connection")).toContainText("Adds to camera. Who sees it: Only you.");
 });
 
 test("another computer asks before it shares the album of a phone @desktop", async ({ page, open, newHome }) => {
@@ -121,13 +121,22 @@ test("a phone that was stored without consent waits for a yes @desktop", async (
 
   await open(alice, "#/browsers");
   const row = page.locator(".connection", { hasText: "pixel" });
-  await expect(row.locator(".problem")).toHaveText("Its new files wait, as others would see them.");
+  await expect(row.locator(".problem")).toHaveText("Its new files wait on this computer only, as others would see them.");
   await press(row, "Share anyway");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
   await expect(question).toContainText("bob");
+
+  // The yes is not for whoever comes while the question is open.
+  await album.run(alice, "--no-lan", "--yes", "guest-link");
+  await expect(question).not.toContainText("link");
+  await press(question, "Share anyway");
+  await expect(question.filter({ hasText: "Whoever has a link from alice" })).toBeVisible();
+  expect((await alice.run("connections")).connections[0].is_held).toBe(true);
+
   await press(question, "Share anyway");
   await expect(row.locator(".problem")).toHaveCount(0);
   await alice.run("connections", "--end", "all");
+  await album.run(alice, "guest-links", "--end", "all");
 });
 
 test("a lower role ends a member's links, and the page says so @desktop", async ({ page, open, alice, bob, newAlbum }) => {

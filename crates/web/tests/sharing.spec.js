@@ -122,7 +122,7 @@ test("a phone's app is connected, logs in on its page, sends a file, and is disc
 
   await dialog.getByRole("button", { name: "Done" }).click();
   const row = page.getByRole("list", { name: "Connections" }).getByRole("listitem");
-  await expect(row).toContainText("Adds to camera (Only you)");
+  await expect(row).toContainText("Adds to camera. Who sees it: Only you");
   await row.getByText("Files that are not in the album").click();
   await expect(row).toContainText("a.jpg: it does not have the checksum");
   await checkAccessible(page);

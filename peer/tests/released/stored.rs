@@ -36,7 +36,8 @@ fn agree_for_phones(stage: &Stage) {
     let line = "fay shows connections";
     for phone in play(stage, line).answer_to(line)["connections"].as_array().unwrap() {
         assert_eq!(phone["is_held"], true, "{phone}");
-        let agreed = play(stage, &format!("fay runs connections --agree {}", phone["id"].as_str().unwrap()));
+        let agreed =
+            play(stage, &format!("fay runs connections --yes --agree {}", phone["id"].as_str().unwrap()));
         assert_eq!(agreed.failures(), [""; 0]);
     }
 }

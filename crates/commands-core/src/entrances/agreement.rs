@@ -11,6 +11,17 @@ use crate::prelude::*;
 /// Stands for whomever another of the user's computers may have let in without asking.
 const SHARED_ELSEWHERE: &str = "shared elsewhere";
 
+/// The ids of the other members. A removal ends the yes to a member, so one who has come back has an id that counts the removals.
+fn member_ids(node: &Node, album: &Album) -> Vec<String> {
+    let removals: Vec<_> = album.role_changes().filter(|change| change.is_removal()).collect();
+
+    let id_of = |user: UserId| match removals.iter().filter(|removal| removal.user == user).count() {
+        0 => user.hex(),
+        count => format!("{}+{count}", user.hex()),
+    };
+    other_members(album, node.user()).map(id_of).collect()
+}
+
 /// The ids of the open seats of all invitations to an album that are known here.
 fn invited_ids(node: &Node, album: &Album) -> Vec<String> {
     let known_here = open_seats(node, album).into_iter().map(|seat| seat.hex());
@@ -54,9 +65,9 @@ impl FurtherAudience {
     }
 }
 
-/// All who would see a photo that a phone adds now, in words. It is `None` only if the album is private.
-pub fn phone_audience_text(node: &Node, album: &Album) -> Option<String> {
-    let further = FurtherAudience::of(ConnectionKind::Phone, node, album);
+/// All who would see a photo that a connection adds now, in words. It is `None` only if the album is private.
+pub fn upload_audience_text(kind: ConnectionKind, node: &Node, album: &Album) -> Option<String> {
+    let further = FurtherAudience::of(kind, node, album);
     further.text_after(&AlbumAudience::of_new_photos(node, album))
 }
 
@@ -68,7 +79,7 @@ pub struct Agreement(BTreeSet<String>);
 impl Agreement {
     /// To all who would get a photo that is added now. Whoever joins gets the earlier photos too, so open invitations count.
     pub fn to_everybody_in(node: &Node, album: &Album) -> Self {
-        let members = other_members(album, node.user()).map(|user| user.hex());
+        let members = member_ids(node, album).into_iter();
         let links = AlbumAudience::of_new_photos(node, album).links.into_iter().map(|link| link.id);
         let seats = invited_ids(node, album);
         let mut everybody: BTreeSet<String> = members.chain(links).chain(seats).collect();
@@ -84,7 +95,7 @@ impl Agreement {
     }
 
     /// Whether the user has agreed to all who would get a photo that is added now, by this yes or by one on another computer. A yes to an
-    /// invitation covers who has joined by it.
+    /// invitation covers who has joined by it, unless they were ever removed.
     pub fn covers(&self, kind: ConnectionKind, node: &Node, album: &Album) -> bool {
         let mut covered = self.0.clone();
         covered.extend(agreed_ids(node, album));

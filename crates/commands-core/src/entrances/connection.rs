@@ -23,6 +23,15 @@ pub enum Ending {
     LedgerLost,
 }
 
+impl ConnectionKind {
+    pub fn noun(self) -> &'static str {
+        match self {
+            ConnectionKind::Phone => "phone",
+            ConnectionKind::Folder => "folder",
+        }
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct DavConnection {
     pub id: String,

@@ -31,7 +31,7 @@ use std::net::{IpAddr, Ipv4Addr};
 use data_encoding::HEXLOWER;
 use rand::RngCore as _;
 
-pub use self::agreement::{Agreement, FurtherAudience, phone_audience_text};
+pub use self::agreement::{Agreement, FurtherAudience, upload_audience_text};
 pub use self::audience::{AlbumAudience, GUESTS_GET, VISITORS_GET};
 pub use self::audience_change::AudiencesBefore;
 pub use self::away::{AwayPass, ProxyWish, path_of_person};

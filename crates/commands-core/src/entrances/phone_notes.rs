@@ -13,6 +13,7 @@
 
 use crdt::id::PublicKey;
 use crdt::note::{Field, Note, NoteView};
+use node::account::program_versions::asks_about_phones;
 use node::vaults::seats_of_own_codes;
 
 use crate::changes::link_notes::{SET_UP_FOR_PHONES, UNHEARD};
@@ -111,10 +112,11 @@ pub async fn set_up_for_phones(node: &Handle, album: String, past: AlbumPast) ->
             return Ok(None);
         }
 
+        // A computer that does not ask may share even a new album. It answers once it has been upgraded.
+        let may_share =
+            |computer: &PublicKey| past == AlbumPast::Unknown || !asks_about_phones(node, computer);
         let mut keys = vec![SET_UP_FOR_PHONES.to_owned()];
-        if past == AlbumPast::Unknown {
-            keys.extend(other_computers(node).map(unheard_key));
-        }
+        keys.extend(other_computers(node).filter(may_share).map(unheard_key));
 
         let notes = keys.iter().map(|key| Note::about_phones(key, clock_ms()).into());
         edit_by(node, Origin::Background, album.id(), notes.collect(), Vec::new())

@@ -20,7 +20,9 @@ pub fn uncovered_by_request(request: &Request, node: &Snapshot) -> Vec<Uncovered
         Revealed::Album(SharedAlbum::Named(album)) => uncovered_by_sharing(node, album.as_deref()),
         // Outsiders do not get what another album hides.
         Revealed::Album(SharedAlbum::OfLink(_) | SharedAlbum::ForOutsiders(_)) => Ok(Vec::new()),
-        Revealed::Album(SharedAlbum::ForNewPhone(_)) | Revealed::Nothing => Ok(Vec::new()),
+        Revealed::Album(SharedAlbum::ForNewPhone(_) | SharedAlbum::OfConnection(_)) | Revealed::Nothing => {
+            Ok(Vec::new())
+        }
     };
     found.unwrap_or_default()
 }

@@ -12,8 +12,8 @@ use commands_core::entrances::phone_notes::{AlbumPast, set_up_for_phones};
 use commands_core::entrances::shared_album::{require_right, shared_album};
 use commands_core::entrances::{
     Agreement, Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE, URL_COLUMNS,
-    change_record, checked_label, folder_of, lan_address, new_secret, phone_audience_text, secret_hash,
-    unserved_note,
+    change_record, checked_label, folder_of, lan_address, new_secret, secret_hash, unserved_note,
+    upload_audience_text,
 };
 use commands_core::prelude::*;
 
@@ -148,7 +148,7 @@ fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Resul
     let mut open = record.connections.iter_mut().filter(|connection| connection.ended.is_none());
     open.find(|connection| connection.id.eq_ignore_ascii_case(id) && connection.kind == kind).ok_or_else(
         || {
-            let kind = if kind == ConnectionKind::Phone { "phone" } else { "folder" };
+            let kind = kind.noun();
             let why = format!("no connected {kind} has the id \"{}\"", shorten(id, USER_NAME_COLUMNS));
             Failure::new(Code::NotFound, why, "\0/connections lists them")
         },
@@ -166,7 +166,7 @@ async fn private_album(
     let choose = move |node: &mut Node| {
         let is_private = |album: &&Album| {
             let may_add = shared_album(node, &album.id().hex(), &maker).is_ok();
-            may_add && phone_audience_text(node, album).is_none()
+            may_add && upload_audience_text(ConnectionKind::Phone, node, album).is_none()
         };
         let mut earlier = earlier.iter().rev().filter_map(|id| node.engine.album(&AlbumId::from_hex(id)?));
         if let Some(album) = earlier.find(is_private) {

@@ -25,7 +25,7 @@ pub struct Connections {
     /// End the connection with this id, or `all`
     #[arg(long, value_name = "ID")]
     pub end: Option<String>,
-    /// Let this connection add to its album although others see it
+    /// Show who sees this connection's album, and let its files in after a yes
     #[arg(long, value_name = "ID", conflicts_with = "end")]
     pub agree: Option<String>,
 }
@@ -121,6 +121,11 @@ async fn read_record(node: &Handle) -> Result<Record> {
     Ok(blocking(move || folder.read().unwrap_or_default()).await)
 }
 
+pub(super) async fn find_connection(node: &Handle, id: &str) -> Result<Option<DavConnection>> {
+    let mut connections = read_record(node).await?.connections.into_iter();
+    Ok(connections.find(|connection| connection.id.eq_ignore_ascii_case(id)))
+}
+
 /// Tells the list of background jobs how all connections are doing that bring files.
 pub async fn report_all(node: &Handle) -> Result<()> {
     let mut record = read_record(node).await?;
@@ -145,8 +150,7 @@ pub async fn warnings(node: &Handle) -> Result<Vec<String>> {
 
 /// Returns all who would get the next file of the connection with this id. A phone's album is set up first.
 async fn agree_to_everybody(node: &Handle, id: String) -> Result<Agreement> {
-    let connection = read_record(node).await?.connections.into_iter().find(|connection| connection.id == id);
-    let Some(DavConnection { album: Some(album), kind, .. }) = connection else {
+    let Some(DavConnection { album: Some(album), kind, .. }) = find_connection(node, &id).await? else {
         return Ok(Agreement::default());
     };
 
@@ -261,8 +265,7 @@ impl ConnectionEntry {
     }
 
     fn text(&self, paint: Paint) -> String {
-        let kind = if self.kind == ConnectionKind::Phone { "phone" } else { "folder" };
-        let name = shorten(self.label.as_deref().unwrap_or(kind), IMAGE_NAME_COLUMNS);
+        let name = shorten(self.label.as_deref().unwrap_or(self.kind.noun()), IMAGE_NAME_COLUMNS);
         let rights = if self.is_ended { "ended".to_owned() } else { self.rights_text() };
         let seen = self
             .last_seen
@@ -284,7 +287,7 @@ impl ConnectionEntry {
         let cut = |text: &str| shorten(text, REASON_COLUMNS);
         lines.extend(self.refused.iter().map(|it| format!("refused {}: {}", cut(&it.path), cut(&it.why))));
         let warnings = self.warnings.iter().chain(&self.unserved_warning);
-        lines.extend(warnings.map(|warning| paint.bold(&cut(warning))));
+        lines.extend(warnings.map(|warning| paint.bold(&shorten_advice(warning, REASON_COLUMNS))));
         format!(
             "{}  {name}: {rights}\n  {}\n",
             paint.bold(&shorten(&self.id, USER_NAME_COLUMNS)),
@@ -296,7 +299,8 @@ impl ConnectionEntry {
 impl Command for Connections {
     const NAME: &str = "connections";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const REVEALS: Reveals<Self> =
+        Reveals::Album(|request| request.agree.clone().map(SharedAlbum::OfConnection));
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     type Reply = ConnectionList;

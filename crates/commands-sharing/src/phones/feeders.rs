@@ -1,14 +1,15 @@
 //! Whoever sees an album also sees what its phones send later. So each request that lets others see one first names those
-//! connections, and one that connects a phone first names the album's audience. Such a request says so itself (`Command::REVEALS`).
+//! connections, and one that connects a phone or lets its files in first names the album's audience. Such a request says so itself
+//! (`Command::REVEALS`).
 //! The user's other computers ask too, because the album tells them of the phone (`phone_notes.rs`).
 //! If the album gets an audience without a yes, as from another member, the files of a phone wait (`add_received.rs`).
 //!
 //! Effects of `Feeders`: none.
 
-use super::connections::{ConnectionList, entries};
+use super::connections::{ConnectionList, entries, find_connection};
 use commands_core::entrances::phone_notes::{may_be_fed_elsewhere, note_sharing};
 use commands_core::entrances::{
-    Agreement, ConnectionKind, FurtherAudience, Record, change_record, folder_of, phone_audience_text,
+    Agreement, ConnectionKind, FurtherAudience, Record, change_record, folder_of, upload_audience_text,
 };
 use commands_core::prelude::*;
 use commands_core::reveals::Revealed;
@@ -21,7 +22,7 @@ pub struct PhoneWarning {
     /// What the user has to know; `None` if no phone adds to the album now.
     pub text: Option<String>,
     pub prompt: &'static str,
-    /// `None` for a new phone, which notes the yes itself.
+    /// `None` if the request is about one connection, since it then notes the yes itself.
     pub sharing: Option<FedAlbum>,
 }
 
@@ -50,15 +51,24 @@ impl PhoneWarning {
             return Some(PhoneWarning { text, prompt: "Share it?", sharing });
         }
 
-        let Revealed::Album(SharedAlbum::ForNewPhone(album)) = request.revealed() else { return None };
+        let Revealed::Album(shared) = request.revealed() else { return None };
+        let (kind, album, prompt) = match shared {
+            SharedAlbum::ForNewPhone(album) => (ConnectionKind::Phone, album, "Connect it?"),
+            SharedAlbum::OfConnection(id) => {
+                let connection = find_connection(node, &id).await.ok()??;
+                (connection.kind, connection.album?, "Let its files in?")
+            }
+            _ => return None,
+        };
+
         let describe = move |node: &mut Node| {
             let album = node.album(Some(&album)).ok()?;
-            let who = phone_audience_text(node, album)?;
+            let who = upload_audience_text(kind, node, album)?;
             let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
-            Some(format!("all that the phone sends to {name} is seen by {who}\n"))
+            Some(format!("all that the {} sends to {name} is seen by {who}\n", kind.noun()))
         };
         let text = node.with(describe).await.ok()?;
-        Some(PhoneWarning { text, prompt: "Connect it?", sharing: None })
+        Some(PhoneWarning { text, prompt, sharing: None })
     }
 }
 
@@ -99,7 +109,9 @@ impl Feeders {
                 Some(Feeders { album, link: None })
             }
             Revealed::Album(SharedAlbum::OfLink(link)) => Some(Feeders { album: None, link: Some(link) }),
-            Revealed::Album(SharedAlbum::ForNewPhone(_)) | Revealed::Nothing | Revealed::CutParts(_) => None,
+            Revealed::Album(SharedAlbum::ForNewPhone(_) | SharedAlbum::OfConnection(_))
+            | Revealed::Nothing
+            | Revealed::CutParts(_) => None,
         }
     }
 
@@ -108,8 +120,7 @@ impl Feeders {
         let album = shorten(feeders.fed_album.as_deref()?, IMAGE_NAME_COLUMNS);
         let mut names = Vec::new();
         for entry in &feeders.connections {
-            let kind = if entry.kind == ConnectionKind::Phone { "phone" } else { "folder" };
-            names.push(format!("the {kind} {}", entry.label.as_ref().unwrap_or(&entry.id)));
+            names.push(format!("the {} {}", entry.kind.noun(), entry.label.as_ref().unwrap_or(&entry.id)));
         }
 
         let source = if names.is_empty() {
@@ -119,7 +130,7 @@ impl Feeders {
         };
         Some(format!(
             "{album} {source}: whoever you share it with also sees what is sent later\n\
-             to share only some photos, \0/copyImage them to another album\n"
+             to share only some photos, copy them to another album with \0/copyImage\n"
         ))
     }
 

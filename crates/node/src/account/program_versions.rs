@@ -49,6 +49,11 @@ pub(crate) fn passes_on_member_ops(node: &Snapshot, device: &PublicKey) -> bool 
     version.is_some_and(|version| !BEFORE_MEMBER_OPS.iter().any(|older| older.as_bytes() == version))
 }
 
+/// Whether a device is known to ask before it shares an album that phones add to. 0.1.3 was the last release that did not.
+pub fn asks_about_phones(node: &Snapshot, device: &PublicKey) -> bool {
+    of_device(node, device).is_some_and(|version| !version.starts_with("0.1."))
+}
+
 /// The versions of the devices that have been linked with this one. Blocks, so call it off the loop.
 pub fn of_devices(node: &Snapshot) -> BTreeMap<PublicKey, String> {
     // An empty batch waits for the queue, which may have the version of a device that has just been linked.

@@ -12,7 +12,7 @@ import { listed } from "../core/text.js";
 const NAMES_MAX = 4;
 
 /** The makers of some links, each once. @param {Publication[]} links */
-const makersOf = (links) => listed([...new Set(links.map(({ by }) => nameOf(by)))]);
+export const makersOf = (links) => listed([...new Set(links.map(({ by }) => nameOf(by)))]);
 
 /** @param {Audience} audience */
 export const isPrivate = ({ others, links }) => others.length === 0 && links.length === 0;

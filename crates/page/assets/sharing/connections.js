@@ -8,7 +8,7 @@ import { copyButton, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { ago } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
-import { isPrivate, seenByText } from "./audience.js";
+import { makersOf, membersText } from "./audience.js";
 import { qrCode, right } from "./parts.js";
 
 /** @typedef {import("../../replies.js").ConnectionEntry} Connection */
@@ -16,12 +16,13 @@ import { qrCode, right } from "./parts.js";
 
 /**
  * All who may see what a connection sends to an album.
- * @param {{name: string, audience: import("./audience.js").Audience}} album
+ * @param {{audience: import("./audience.js").Audience}} album
  * @param {Connection["further"]} further
  */
-function onlookersText(album, further) {
+function onlookersText({ audience }, further) {
   const others = [
-    !isPrivate(album.audience) && seenByText(album),
+    audience.others.length > 0 && membersText({ audience }),
+    audience.links.length > 0 && t("Whoever has a link from {who}", { who: makersOf(audience.links) }),
     further?.has_invitation && t("Whoever has an invitation"),
     further?.may_be_shared && t("Anybody whom another of your computers may have let in"),
   ];
@@ -30,8 +31,8 @@ function onlookersText(album, further) {
 
 /** @param {Connection} connection */
 function rightsOf({ album, audience, further, may_see: maySee }) {
-  const seenBy = album && audience && onlookersText({ name: album, audience }, further);
-  const adds = seenBy ? t("Adds to {album} ({who}).", { album, who: seenBy }) : t("Its album is not here any more.");
+  const seenBy = album && audience && onlookersText({ audience }, further);
+  const adds = seenBy ? t("Adds to {album}. Who sees it: {who}.", { album, who: seenBy }) : t("Its album is not here any more.");
   return [album && adds, maySee && t("Reads all albums.")].filter(Boolean).join(" ");
 }
 
@@ -113,7 +114,7 @@ function row(connection, reload) {
     if (!(await confirm({ title: t("New password for {name}", { name }), text, yes: t("Show the code") }))) return;
     await showCode(await home.run("connect", { kind, renew: id }));
   };
-  const agree = async () => (await confirmAudience(connection.album_id)) && home.run("connections", { agree: id });
+  const agree = () => home.run("connections", { agree: id }, null, { confirmSharing: () => confirmAudience(connection.album_id) });
   const facts = [
     seen ? t("Last seen {when}", { when: ago(seen) }) : t("Not seen yet"),
     lastFile && t("Last file {when}", { when: ago(lastFile) }),

@@ -148,8 +148,8 @@ impl Condition {
                 Intake::Unsure => "another computer may have shared its album",
                 _ => "others would see them",
             };
-            let message = format!("its new files wait, as {why}; {way_on}");
-            warn(Topic::Album, Code::Denied, message, &way_on, None);
+            let message = format!("its new files wait on this computer only, as {why}; {way_on}");
+            warn(Topic::Album, Code::Usage, message, &way_on, None);
         }
         if let Some(obstacle) = summary.obstacle.as_ref().filter(|_| is_live) {
             warn(Topic::Refusals, Code::Partial, format!("its files are refused: {obstacle}"), "", None);

@@ -148,6 +148,7 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
 
     let in_album = album.map(album_flag).unwrap_or_default();
     let is_damaged = health.error.as_ref().is_some_and(|error| error.code == Code::Damaged);
+    let lacks_consent = health.error.as_ref().is_some_and(|error| error.code == Code::Usage);
     let command = match job.kind {
         JobKind::Vault if is_damaged => format!("\0/vaults --check{in_album} repairs what it can"),
         JobKind::Vault => format!("\0/sync{in_album} tries again"),
@@ -156,6 +157,9 @@ fn fix_for(job: &Job, health: &JobHealth, album: Option<&str>) -> String {
                 "\0/published --update tries again; \0/published --end {} --forget gives it up, with any answers that cannot be fetched",
                 job.id
             )
+        }
+        JobKind::Phone if lacks_consent => {
+            "\0/connections shows who would see them, and where they wait".to_owned()
         }
         JobKind::Phone => {
             // The job of a warning has the warning's topic behind the id of its connection.

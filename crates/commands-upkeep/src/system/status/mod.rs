@@ -672,6 +672,8 @@ pub(crate) enum StillLacking {
     CopyThatCounts,
     /// A vault or a published link lacks something.
     Storage,
+    /// Files of a phone or a folder are in no album yet.
+    Uploads,
 }
 
 impl StillLacking {
@@ -679,7 +681,12 @@ impl StillLacking {
         let is_behind = |job: &JobStatus| {
             matches!(job.kind, JobKind::Vault | JobKind::Link) && job.state != JobState::Fine
         };
-        jobs.iter().any(is_behind).then_some(StillLacking::Storage)
+        if jobs.iter().any(is_behind) {
+            return Some(StillLacking::Storage);
+        }
+
+        let has_uploads = |job: &JobStatus| job.kind == JobKind::Phone && job.lacking > 0;
+        jobs.iter().any(has_uploads).then_some(StillLacking::Uploads)
     }
 }
 
@@ -696,6 +703,9 @@ pub(crate) fn to_send_text(unsent: &Amount, still_lacking: Option<StillLacking>)
         }
         Some(StillLacking::CopyThatCounts) => {
             "nothing, but the copies of members who switched to another album do not count"
+        }
+        Some(StillLacking::Uploads) => {
+            "nothing yet, but uploads that wait for their album are only on this computer"
         }
         Some(StillLacking::Storage) => {
             "your images have reached other members, but a vault or a link still lacks something"

@@ -169,7 +169,7 @@ fn files_wait_while_the_other_computers_cannot_know_of_the_phone() {
     assert!(camera(&alice).is_empty());
     assert!(alice.ok(&["connections"]).contains("another computer may have shared its album"));
 
-    alice.ok(&["connections", "--agree", phone.told("id")]);
+    alice.ok(&["connections", "--agree", phone.told("id"), "--yes"]);
     phone.settled(&alice, 1);
     assert!(camera(&alice).contains_key("a.bmp"));
     wait_for_same_log(&world);
@@ -217,10 +217,19 @@ fn files_wait_after_a_member_has_shared_the_album() {
 
     // Another password is no consent.
     alice.ok(&["connect", "phone", "--renew", id]);
-    assert!(alice.ok(&["connections"]).contains(&format!(" --agree {id} lets them in")));
+    let list = alice.ok(&["connections"]);
+    assert!(
+        list.contains(&format!(" --agree {id} lets them in")) && !list.contains("; /connections"),
+        "{list}"
+    );
+
+    // Neither is an option that names nobody.
+    let unasked = alice.run(&["connections", "--agree", id], "");
+    let audience = "seen by bob, and whoever has bob's guest link";
+    assert!(unasked.code == 2 && unasked.err.contains(audience) && is_held(&alice), "{unasked:?}");
     assert_eq!(alice.run(&["connections", "--agree", "all"], "").code, 4);
 
-    assert!(!alice.ok(&["connections", "--agree", id]).contains("its new files wait"));
+    assert!(!alice.ok(&["connections", "--agree", id, "--yes"]).contains("its new files wait"));
     phone.settled(&alice, 1);
     assert!(camera(&alice).contains_key("a.bmp"));
 
@@ -229,9 +238,69 @@ fn files_wait_after_a_member_has_shared_the_album() {
     {
         bob.ok(line);
         wait_for("the hold", || is_held(&alice).then_some(()));
-        alice.ok(&["connections", "--agree", id]);
+        alice.ok(&["connections", "--agree", id, "--yes"]);
         assert!(!is_held(&alice));
     }
+}
+
+#[test]
+fn a_removal_ends_the_yes_to_a_member() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob", "carol"]), world.home("alice"));
+    let id = alice.json(&["connect", "phone"])["id"].take();
+    let bob = world.home("bob");
+    alice.ok(&["add-user", "bob", "--role", "curator", "--album", "camera", "--yes"]);
+    bob.ok(&["enter-album", "camera"]);
+
+    // Carol comes by an invitation at first, and then by Alice's yes to her name.
+    let invitation = alice.json(&["invite", "--album", "camera", "--yes"]);
+    world.home("carol").ok(&["join", text(&invitation, "code")]);
+    for _ in 0..2 {
+        wait_for("Carol", || alice.ok(&["connections"]).contains("bob and carol").then_some(()));
+        assert!(!is_held(&alice));
+        alice.ok(&["remove-user", "carol", "--album", "camera", "--yes"]);
+        wait_for("the removal", || (camera_log(&alice)? == camera_log(&bob)?).then_some(()));
+
+        bob.ok(&["add-user", "carol", "--album", "camera"]);
+        wait_for("the hold", || is_held(&alice).then_some(()));
+        alice.ok(&["connections", "--agree", id.as_str().unwrap(), "--yes"]);
+    }
+
+    alice.ok(&["remove-user", "carol", "--album", "camera", "--yes"]);
+    alice.ok(&["add-user", "carol", "--album", "camera", "--yes"]);
+    assert!(!is_held(&alice));
+}
+
+#[test]
+fn files_that_wait_can_go_to_another_album() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    let phone = Phone::connect(&world, &alice, &["--album", "trip", "--yes"]);
+    world.home("bob").ok(&["guest-link", "--album", "trip"]);
+    wait_for("the hold", || is_held(&alice).then_some(()));
+    phone.ask(201, "PUT F/a.bmp", &bmp(1));
+    wait_for_attempt(&world, &phone);
+
+    // Bob has all that is in the album, but that is not all that she has.
+    std::fs::write(world.path("b.bmp"), bmp(2)).unwrap();
+    alice.ok(&["add-image", "b.bmp"]);
+    let caution = "uploads that wait for their album are only on this computer";
+    wait_for("the caution", || alice.ok(&["status"]).contains(caution).then_some(()));
+
+    // These are the manual's steps.
+    let list = alice.json(&["connections", "--end", phone.told("id")]);
+    assert!(!alice.run(&["status"], "").out.contains("--end"));
+    let folder = text(&list["connections"][0], "kept_in");
+    alice.ok(&["create-album", "camera"]);
+    alice.ok(&["add-image", folder, "--album", "camera"]);
+    std::fs::remove_dir_all(folder).unwrap();
+
+    assert_eq!(camera(&alice).len(), 1);
+    assert_eq!(alice.json(&["connections"])["connections"], serde_json::json!([]));
+    assert!(!alice.run(&["status"], "").out.contains("wait"));
 }
 
 #[test]
@@ -294,7 +363,7 @@ fn a_connection_that_was_stored_without_consent_has_none() {
     alice.ok(&["connections", "--end", phone.told("id")]);
     let way_on = format!(" --agree {} lets them in", phone.told("id"));
     assert!(format!("{:?}", alice.run(&["status"], "")).contains(&way_on));
-    let list = alice.json(&["connections", "--agree", phone.told("id")]);
+    let list = alice.json(&["connections", "--agree", phone.told("id"), "--yes"]);
     assert_eq!(list["connections"][1]["is_held"], true, "{list}");
     wait_for("the photo", || camera(&alice).contains_key("a.bmp").then_some(()));
 }
