@@ -157,6 +157,24 @@ pub async fn cancel(node: &Handle, number: u32) -> Result<Option<String>> {
     Ok(Some(text))
 }
 
+/// Cancels the links that a member's lower role has closed. Otherwise a higher role would open them again.
+pub(super) async fn cancel_closed_links_of(node: &Handle, album: AlbumId, maker: UserId) -> Result<()> {
+    let remove = move |node: &mut Node| {
+        let mut links = links_of(album_here(node, album)?);
+        links.retain(|link| {
+            link.stated.author.user() == maker && link.stated.is_live && link.state == LinkState::Closed
+        });
+        edit_by(
+            node,
+            Origin::Background,
+            album,
+            Vec::new(),
+            links.iter().map(|link| link.stated.id).collect(),
+        )
+    };
+    wait_until_stored(node.with(remove).await??).await
+}
+
 impl Show for MadeLink {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let place = if self.needs_place {
