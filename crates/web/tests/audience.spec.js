@@ -46,7 +46,7 @@ test("a phone adds to an album with an open invitation only after a yes @desktop
   await page.getByLabel("Its photos go to").selectOption(album.id);
   await press(page, "Show the code");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
-  await expect(question).toContainText("Whoever has an invitation");
+  await expect(question).toContainText("Whoever has an invitation from alice");
   await press(question, "Share anyway");
   await expect(page.getByRole("dialog", { name: "Scan this in the Nextcloud app" })).toBeVisible();
 

@@ -1,10 +1,10 @@
 //! Decides whether the files of a phone or a folder may go into their album. A yes covers those whom the user was told of, and nobody
 //! who comes later: the album may also be shared from another computer, or by another member.
 
-use node::vaults::open_seats;
+use node::vaults::{LinkState, links_of, open_seats, seats_of_own_codes};
 
 use super::ConnectionKind;
-use super::audience::{AlbumAudience, other_members};
+use super::audience::{AlbumAudience, NAMED_MAX, other_members};
 use super::phone_notes::{agreed_ids, may_be_shared_elsewhere, may_be_shared_unasked, seats_elsewhere};
 use crate::prelude::*;
 
@@ -22,17 +22,42 @@ fn member_ids(node: &Node, album: &Album) -> Vec<String> {
     other_members(album, node.user()).map(id_of).collect()
 }
 
+/// A link that shows the whole album has a second id, so that the yes to a selection ends if the link is widened.
+fn link_ids(node: &Node, album: &Album) -> Vec<String> {
+    let mut ids = Vec::new();
+    for link in AlbumAudience::of_new_photos(node, album).links {
+        if !link.is_selection {
+            ids.push(format!("{}+all", link.id));
+        }
+        ids.push(link.id);
+    }
+    ids
+}
+
 /// The ids of the open seats of all invitations to an album that are known here.
 fn invited_ids(node: &Node, album: &Album) -> Vec<String> {
     let known_here = open_seats(node, album).into_iter().map(|seat| seat.hex());
     known_here.chain(seats_elsewhere(node, album)).collect()
 }
 
+/// The names of those who have made these invitations, sorted.
+fn inviters(node: &Node, album: &Album) -> Vec<String> {
+    let open_links = links_of(album).into_iter().filter(|link| link.state == LinkState::Open);
+    let mut users: Vec<UserId> = open_links.map(|link| link.stated.author.user()).collect();
+
+    let has_own_code =
+        !seats_of_own_codes(node, album).is_empty() || !seats_elsewhere(node, album).is_empty();
+    users.extend(node.user().filter(|_| has_own_code));
+
+    let names: BTreeSet<String> = users.iter().map(|user| node.name_of(user)).collect();
+    names.into_iter().collect()
+}
+
 /// Those who may get what a connection sends, although the album's audience cannot name them.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct FurtherAudience {
-    /// Whether an invitation is open, so that more people may come.
-    pub has_invitation: bool,
+    /// The names of those who have an open invitation out, by which more people may come.
+    pub inviters: Vec<String>,
     /// Whether another of the user's computers may have shared the album without this one knowing yet.
     pub may_be_shared: bool,
 }
@@ -40,7 +65,7 @@ pub struct FurtherAudience {
 impl FurtherAudience {
     pub fn of(kind: ConnectionKind, node: &Node, album: &Album) -> Self {
         FurtherAudience {
-            has_invitation: !invited_ids(node, album).is_empty(),
+            inviters: inviters(node, album),
             may_be_shared: kind == ConnectionKind::Phone && may_be_shared_elsewhere(node, album),
         }
     }
@@ -49,14 +74,15 @@ impl FurtherAudience {
         *self == Self::default()
     }
 
-    /// `bob, and whoever has an invitation`. It is `None` if nobody but the user sees the files.
+    /// `bob, and whoever has an invitation from alice`. It is `None` if nobody but the user sees the files.
     pub fn text_after(&self, known: &AlbumAudience) -> Option<String> {
         let mut parts = Vec::new();
         if !known.is_empty() {
             parts.push(known.text());
         }
-        if self.has_invitation {
-            parts.push("whoever has an invitation".to_owned());
+        if !self.inviters.is_empty() {
+            let inviters = human::list_names(&self.inviters, NAMED_MAX);
+            parts.push(format!("whoever has an invitation from {inviters}"));
         }
         if self.may_be_shared {
             parts.push("anybody whom another of your computers may have let in".to_owned());
@@ -80,7 +106,7 @@ impl Agreement {
     /// To all who would get a photo that is added now. Whoever joins gets the earlier photos too, so open invitations count.
     pub fn to_everybody_in(node: &Node, album: &Album) -> Self {
         let members = member_ids(node, album).into_iter();
-        let links = AlbumAudience::of_new_photos(node, album).links.into_iter().map(|link| link.id);
+        let links = link_ids(node, album);
         let seats = invited_ids(node, album);
         let mut everybody: BTreeSet<String> = members.chain(links).chain(seats).collect();
 

@@ -4,7 +4,7 @@ use super::announcements::{Publication, links_text};
 use crate::prelude::*;
 
 /// How many members a line names.
-const NAMED_MAX: usize = 4;
+pub(super) const NAMED_MAX: usize = 4;
 
 /// What the outsiders of each kind learn of a photo besides its picture, by the keys of `info --json`. The maker of a link may
 /// also grant originals and the names of people, which only the link's own computer knows.

@@ -66,8 +66,10 @@ pub(super) fn may_be_shared_elsewhere(node: &Snapshot, album: &Album) -> bool {
 
 /// Whether a phone may add to the album through another of the user's computers.
 pub fn may_be_fed_elsewhere(node: &Node, album: &Album) -> bool {
-    let notes = own_notes(node, album);
-    let mut set_ups = notes.iter().filter(|view| view.note.key == SET_UP_FOR_PHONES);
+    // A phone follows its album to a successor, which has no note at first.
+    let archives = node.archives_of(album.id()).into_iter().filter_map(|id| node.engine.album(&id));
+    let notes = archives.chain([album]).flat_map(|album| own_notes(node, album));
+    let mut set_ups = notes.filter(|view| view.note.key == SET_UP_FOR_PHONES);
 
     // A computer that has the album from a vault may never have met the one that wrote the note.
     set_ups.any(|view| has_other_computers(node) || !node.engine.is_own_actor(&view.id.actor))

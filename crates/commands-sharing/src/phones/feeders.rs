@@ -22,6 +22,8 @@ pub struct PhoneWarning {
     /// What the user has to know; `None` if no phone adds to the album now.
     pub text: Option<String>,
     pub prompt: &'static str,
+    /// Those of whom the text speaks. The text alone does not tell one invitation from two.
+    pub audience: Agreement,
     /// `None` if the request is about one connection, since it then notes the yes itself.
     pub sharing: Option<FedAlbum>,
 }
@@ -48,7 +50,7 @@ impl PhoneWarning {
             let audience_before = everybody_in(node, album.clone()).await.ok()?;
             let connections = list.connections.into_iter().map(|entry| entry.id).collect();
             let sharing = Some(FedAlbum { album, connections, audience_before, was_asked: text.is_some() });
-            return Some(PhoneWarning { text, prompt: "Share it?", sharing });
+            return Some(PhoneWarning { text, prompt: "Share it?", audience: Agreement::default(), sharing });
         }
 
         let Revealed::Album(shared) = request.revealed() else { return None };
@@ -65,10 +67,11 @@ impl PhoneWarning {
             let album = node.album(Some(&album)).ok()?;
             let who = upload_audience_text(kind, node, album)?;
             let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
-            Some(format!("all that the {} sends to {name} is seen by {who}\n", kind.noun()))
+            let text = format!("all that the {} sends to {name} is seen by {who}\n", kind.noun());
+            Some((text, Agreement::to_everybody_in(node, album)))
         };
-        let text = node.with(describe).await.ok()?;
-        Some(PhoneWarning { text, prompt, sharing: None })
+        let (text, audience) = node.with(describe).await.ok()??;
+        Some(PhoneWarning { text: Some(text), prompt, audience, sharing: None })
     }
 }
 

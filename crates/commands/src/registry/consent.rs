@@ -40,7 +40,7 @@ pub(super) async fn require_for_sharing(request: &Request, node: &Handle) -> Res
     let Some(warning) = PhoneWarning::by(request, node).await else { return Ok(None) };
     let Some(text) = warning.text else { return Ok(warning.sharing) };
 
-    let needed = Consent::to(&text);
+    let needed = Consent::to(&(&text, &warning.audience));
     if request.agreed.sharing.covers(&needed) {
         return Ok(warning.sharing);
     }

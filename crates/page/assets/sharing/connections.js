@@ -6,7 +6,8 @@ import { button, fillList, h, icon, oneAtATime } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { copyButton, field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { ago } from "../core/text.js";
+import { nameOf } from "../core/names.js";
+import { ago, listed } from "../core/text.js";
 import { nodeText } from "../core/wording.js";
 import { makersOf, membersText } from "./audience.js";
 import { qrCode, right } from "./parts.js";
@@ -20,10 +21,11 @@ import { qrCode, right } from "./parts.js";
  * @param {Connection["further"]} further
  */
 function onlookersText({ audience }, further) {
+  const inviters = (further?.inviters ?? []).map((name) => nameOf(name));
   const others = [
     audience.others.length > 0 && membersText({ audience }),
     audience.links.length > 0 && t("Whoever has a link from {who}", { who: makersOf(audience.links) }),
-    further?.has_invitation && t("Whoever has an invitation"),
+    inviters.length > 0 && t("Whoever has an invitation from {who}", { who: listed(inviters) }),
     further?.may_be_shared && t("Anybody whom another of your computers may have let in"),
   ];
   return others.filter(Boolean).join(" · ") || t("Only you");

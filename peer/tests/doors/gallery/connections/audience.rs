@@ -70,7 +70,9 @@ fn another_computer_asks_before_it_shares_the_album_of_a_phone() {
     let invitation = laptop.json(&["invite", "--album", "camera", "--yes"]);
     alice.ok(&["online"]);
     wait_for_same_log(&world);
-    assert!(alice.ok(&["connections"]).contains("adds to camera (seen by whoever has an invitation)"));
+    assert!(
+        alice.ok(&["connections"]).contains("adds to camera (seen by whoever has an invitation from alice)")
+    );
     assert!(!is_held(&alice));
     let unnamed = alice.run(&["connect", "phone"], "");
     assert!(unnamed.err.contains("adds to camera 2 (only you)"), "{unnamed:?}");
@@ -143,7 +145,7 @@ fn an_album_is_private_once_the_other_computer_has_told_of_its_codes() {
     wait_for("the answer", || {
         let list = alice.ok(&["connections"]);
         assert!(!list.contains("only you"), "{list}");
-        list.contains("adds to camera (seen by whoever has an invitation)").then_some(())
+        list.contains("adds to camera (seen by whoever has an invitation from alice)").then_some(())
     });
     assert!(is_held(&alice));
 
@@ -269,6 +271,73 @@ fn a_removal_ends_the_yes_to_a_member() {
     alice.ok(&["remove-user", "carol", "--album", "camera", "--yes"]);
     alice.ok(&["add-user", "carol", "--album", "camera", "--yes"]);
     assert!(!is_held(&alice));
+}
+
+#[test]
+fn a_yes_to_a_selection_ends_when_a_member_widens_the_link() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    let bob = world.home("bob");
+    world.image("a.bmp", 1);
+    bob.ok(&["add-image", "a.bmp"]);
+    let link = bob.json(&["publish", "web", "--url", "http://127.0.0.1:0/", "--name", "a*"]);
+    wait_for("the link", || alice.json(&["members"])["published"].is_array().then_some(()));
+
+    let agreed = alice.run(&["connect", "phone", "--album", "trip", "--yes"], "");
+    assert!(agreed.err.contains("(a selection)") && !is_held(&alice), "{agreed:?}");
+    bob.ok(&["published", "--change", text(&link, "id"), "--all-photos", "--yes"]);
+    wait_for("the hold", || is_held(&alice).then_some(()));
+
+    // Less than was agreed needs no new yes.
+    let id = alice.json(&["connections"])["connections"][0]["id"].take();
+    alice.ok(&["connections", "--agree", id.as_str().unwrap(), "--yes"]);
+    bob.ok(&["published", "--change", text(&link, "id"), "--name", "*.bmp"]);
+    wait_for("the selection", || alice.ok(&["connections"]).contains("(a selection)").then_some(()));
+    assert!(!is_held(&alice));
+}
+
+#[test]
+fn a_members_invitation_link_is_named_and_stays_closed_once_it_has_closed() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    let bob = world.home("bob");
+    alice.ok(&["set-role", "bob", "curator"]);
+    alice.ok(&["add-vault", "stick"]);
+    alice.ok(&["connect", "phone", "--album", "trip", "--yes"]);
+    alice.ok(&["invite", "--link", "--yes"]);
+
+    alice.ok(&["sync"]);
+    bob.ok(&["add-vault", "stick"]);
+    bob.ok(&["invite", "--link"]);
+    wait_for("the hold", || is_held(&alice).then_some(()));
+    assert!(alice.ok(&["connections"]).contains("whoever has an invitation from alice and bob)"));
+
+    for role in ["contributor", "curator"] {
+        alice.ok(&["set-role", "bob", role]);
+        assert!(alice.ok(&["connections"]).contains("whoever has an invitation from alice)"), "{role}");
+        assert!(!is_held(&alice));
+    }
+}
+
+#[test]
+fn another_computer_also_asks_about_the_successor_of_a_phones_album() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    alice.ok(&["connect", "phone"]);
+    alice.ok(&["add-user", "bob", "--album", "camera", "--yes"]);
+    let (laptop, _laptop_up) = laptop_with_camera(&world);
+
+    let bob = world.home("bob");
+    bob.ok(&["enter-album", "camera"]);
+    alice.ok(&["set-role", "bob", "owner", "--album", "camera", "--password-file", "pw", "--yes"]);
+    wait_for("the offer", || (camera_log(&alice)? == camera_log(&bob)?).then_some(()));
+    bob.ok(&["continue-album", "--album", "camera", "--yes"]);
+    wait_for("the successor", || {
+        let members = laptop.run(&["members", "--album", "camera"], "").out;
+        members.lines().any(|line| line.starts_with("bob") && line.contains("owner")).then_some(())
+    });
+    let unasked = laptop.run(&["guest-link", "--album", "camera"], "");
+    assert!(unasked.code == 2 && unasked.err.contains("camera is set up for phones"), "{unasked:?}");
 }
 
 #[test]
