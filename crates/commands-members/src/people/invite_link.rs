@@ -157,20 +157,14 @@ pub async fn cancel(node: &Handle, number: u32) -> Result<Option<String>> {
     Ok(Some(text))
 }
 
-/// Cancels the links that a member's lower role has closed. Otherwise a higher role would open them again.
-pub(super) async fn cancel_closed_links_of(node: &Handle, album: AlbumId, maker: UserId) -> Result<()> {
+/// Cancels the links that have closed because their maker or a guest has lost a role. Otherwise a higher role would open them again.
+pub(super) async fn cancel_closed_links(node: &Handle, album: AlbumId) -> Result<()> {
     let remove = move |node: &mut Node| {
         let mut links = links_of(album_here(node, album)?);
-        links.retain(|link| {
-            link.stated.author.user() == maker && link.stated.is_live && link.state == LinkState::Closed
-        });
-        edit_by(
-            node,
-            Origin::Background,
-            album,
-            Vec::new(),
-            links.iter().map(|link| link.stated.id).collect(),
-        )
+        links.retain(|link| link.stated.is_live && link.state == LinkState::Closed);
+
+        let removes = links.iter().map(|link| link.stated.id).collect();
+        edit_by(node, Origin::Background, album, Vec::new(), removes)
     };
     wait_until_stored(node.with(remove).await??).await
 }

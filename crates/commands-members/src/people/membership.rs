@@ -10,7 +10,7 @@ use messages::ELSEWHERE;
 use node::access::shut_out::Subject;
 
 use crate::keep::last_copies::{LastCopy, last_copies_warning};
-use crate::people::invite_link::cancel_closed_links_of;
+use crate::people::invite_link::cancel_closed_links;
 use crate::people::remove_user::OtherAlbums;
 use crate::vaults::reading_first::{read_vaults, unread_vaults_warning};
 use commands_core::common::named::find_member;
@@ -205,9 +205,8 @@ pub(super) async fn change_role_of(
         // Who has lowered their own role can no longer write this. The role alone then ends their links.
         let _ = Box::pin(end_links_of(node, id, user)).await;
     }
-
     if is_lowered {
-        let _ = Box::pin(cancel_closed_links_of(node, id, user)).await;
+        let _ = Box::pin(cancel_closed_links(node, id)).await;
     }
 
     let mut membership = change.announce(node).await?;

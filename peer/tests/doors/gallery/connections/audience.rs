@@ -320,6 +320,31 @@ fn a_members_invitation_link_is_named_and_stays_closed_once_it_has_closed() {
 }
 
 #[test]
+fn an_invitation_link_stays_closed_when_its_removed_guest_comes_back() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice"]), world.home("alice"));
+    alice.ok(&["add-vault", "stick"]);
+    let link = alice.ok(&["invite", "--link", "--uses", "2"]);
+    world.home("bob").ok(&[
+        "join",
+        link.trim(),
+        "--user",
+        "bob",
+        "--password-file",
+        "pw",
+        "--vault",
+        "stick",
+    ]);
+    alice.ok(&["sync"]);
+
+    let state = || alice.json(&["invites"])["invites"][0]["state"].take();
+    assert_eq!(state(), "open");
+    alice.ok(&["remove-user", "bob", "--yes"]);
+    alice.ok(&["add-user", "bob"]);
+    assert_eq!(state(), "closed");
+}
+
+#[test]
 fn another_computer_also_asks_about_the_successor_of_a_phones_album() {
     let world = World::new();
     let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
