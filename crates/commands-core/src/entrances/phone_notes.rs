@@ -87,7 +87,12 @@ pub(super) fn seats_elsewhere(node: &Node, album: &Album) -> Vec<String> {
     let open_seat = |view: NoteView| {
         let (seat, until) = view.note.key.strip_prefix(SEAT)?.split_once(' ')?;
         let is_open = clock_ms() < until.parse().ok()? && !taken.contains(seat);
-        (is_open && !node.engine.is_own_actor(&view.id.actor)).then(|| seat.to_owned())
+
+        // The code of a revoked computer lets nobody in, and that computer can no longer remove its note.
+        let (user, computer) = album.signer_of(&view.id.header)?;
+        let works = is_open && !node.is_device_revoked(&user, &computer);
+
+        (works && !node.engine.is_own_actor(&view.id.actor)).then(|| seat.to_owned())
     };
     own_notes(node, album).into_iter().filter_map(open_seat).collect()
 }

@@ -155,6 +155,25 @@ fn an_album_is_private_once_the_other_computer_has_told_of_its_codes() {
 }
 
 #[test]
+fn a_revoked_computer_leaves_neither_a_code_nor_a_doubt() {
+    let world = World::new();
+    let (_ups, alice) = (world.trip(&["alice"]), world.home("alice"));
+    alice.ok(&["connect", "phone"]);
+    let (laptop, laptop_up) = laptop_with_camera(&world);
+    laptop.ok(&["invite", "--album", "camera", "--yes"]);
+    wait_for_same_log(&world);
+    laptop_up.end();
+
+    alice.ok(&["connect", "phone", "--album", "trip", "--yes"]);
+    let list = alice.ok(&["connections"]);
+    assert!(list.contains("an invitation from alice") && list.contains("may have let in"), "{list}");
+
+    alice.ok(&["revoke-device", "laptop", "--yes", "--password-file", "pw"]);
+    let list = alice.ok(&["connections"]);
+    assert!(list.contains("camera (only you)") && list.contains("trip (only you)"), "{list}");
+}
+
+#[test]
 fn files_wait_while_the_other_computers_cannot_know_of_the_phone() {
     if !are_installed(&["curl"]) {
         return;
