@@ -1,20 +1,20 @@
 # Copied from three terminals of 80 columns, without the recovery words. It has folded lines, news, ids and times.
 
-calotype 0.2.0, home ~/alice. /help lists the commands, Ctrl-D ends.
+calotype 0.3.0, home ~/alice. /help lists the commands, Ctrl-D ends.
 Type /register NAME to begin, or /join CODE if a friend gave you a code.
 calotype > /register alice
 Password of alice:
 The same again:
 registered alice
 Next: /createAlbum NAME, or /join CODE with a code from a friend
-calotype 0.2.0, home ~/bob. /help lists the commands, Ctrl-D ends.
+calotype 0.3.0, home ~/bob. /help lists the commands, Ctrl-D ends.
 Type /register NAME to begin, or /join CODE if a friend gave you a code.
 calotype > /register bob
 Password of bob:
 The same again:
 registered bob
 Next: /createAlbum NAME, or /join CODE with a code from a friend
-calotype 0.2.0, home ~/carol. /help lists the commands, Ctrl-D ends.
+calotype 0.3.0, home ~/carol. /help lists the commands, Ctrl-D ends.
 Type /register NAME to begin, or /join CODE if a friend gave you a code.
 calotype > /register carol
 Password of carol:
