@@ -7,6 +7,8 @@
 //! A command that chooses among all images, or may be about thousands, goes by `plan_edit` instead, which leaves the loop free.
 //!
 //! Either way the caller states the edit's [`Origin`], because a bare `undo` takes back only what a person did.
+//!
+//! An edit that brings a new file into the album is refused unless the gate has admitted that file (`admission`).
 
 use std::cell::Cell;
 use std::ops::ControlFlow;
@@ -14,6 +16,7 @@ use std::ops::ControlFlow;
 use messages::ELSEWHERE;
 use node::run::{EditTurn, LargeEdit, LastCheck, Wish};
 
+use crate::arrivals::{Admitted, Arrival};
 use crate::prelude::*;
 
 /// An edit that is in the album, and on its way to the disk.
@@ -34,11 +37,34 @@ pub fn write_edit_by(
     facts: Vec<Fact>,
     removes: Vec<crdt::FactId>,
 ) -> Result<Option<Edit>> {
-    if facts.is_empty() && removes.is_empty() {
+    write_admitted_by(node, origin, album, crdt::Draft { facts, removes }, &Admitted::default())
+}
+
+/// As [`write_edit_by`], for an edit that brings new files.
+pub fn write_admitted_by(
+    node: &mut Node,
+    origin: Origin,
+    album: AlbumId,
+    draft: crdt::Draft,
+    admitted: &Admitted,
+) -> Result<Option<Edit>> {
+    if let Some(present) = node.engine.album(&album) {
+        admitted.require(album, &Arrival::all_in_facts(present, &draft.facts))?;
+    }
+    write_draft_by(node, origin, album, draft)
+}
+
+fn write_draft_by(
+    node: &mut Node,
+    origin: Origin,
+    album: AlbumId,
+    draft: crdt::Draft,
+) -> Result<Option<Edit>> {
+    if draft.facts.is_empty() && draft.removes.is_empty() {
         return Ok(None);
     }
     refuse_if_quit(node, album)?;
-    let written = node.write_draft(origin, album, &crdt::Draft { facts, removes }).map_err(edit_failure)?;
+    let written = node.write_draft(origin, album, &draft).map_err(edit_failure)?;
     Ok(Some(Edit { command: written.command, durable: node.durable(written.token) }))
 }
 
@@ -62,6 +88,8 @@ pub struct PlannedEdit {
     seen: Box<Album>,
     author: Option<crdt::Author>,
     turn: EditTurn,
+    arrivals: Vec<Arrival>,
+    admitted: Admitted,
 }
 
 /// Refuses an edit by what the albums hold at the moment at which it is planned.
@@ -91,7 +119,12 @@ pub async fn plan_edit<T: Send + 'static>(
         let (outcome, album, wish) = plan(node)?;
         let (seen, author) =
             (Box::new(album_here(node, album)?.clone()), node.engine.me().map(|me| me.author.clone()));
-        Ok((outcome, PlannedEdit { wish, origin, seen, author, turn }))
+        let arrivals = match &wish {
+            Wish::Draft(draft) => Arrival::all_in_facts(&seen, &draft.facts),
+            Wish::Revision(revision) => Arrival::all_in_revision(node, &seen, revision),
+        };
+        let admitted = Admitted::default();
+        Ok((outcome, PlannedEdit { wish, origin, seen, author, turn, arrivals, admitted }))
     };
     node.read_snapshot(read).await?
 }
@@ -99,6 +132,16 @@ pub async fn plan_edit<T: Send + 'static>(
 impl PlannedEdit {
     pub fn album(&self) -> AlbumId {
         self.seen.id()
+    }
+
+    /// The files that it brings into the album.
+    pub(crate) fn arrivals(&self) -> &[Arrival] {
+        &self.arrivals
+    }
+
+    /// The same edit, which may bring these files.
+    pub fn with(self, admitted: Admitted) -> Self {
+        PlannedEdit { admitted, ..self }
     }
 
     /// Writes it as one command, and waits until that is on disk. `None` if the draft is empty.
@@ -117,6 +160,8 @@ impl PlannedEdit {
             return Ok(None);
         }
         let id = self.album();
+        self.admitted.require(id, &self.arrivals)?;
+
         let check: LastCheck =
             Box::new(move |node, files| refuse_if_quit(node, id).and_then(|()| check(node, files)));
         let write_if_small = move |node: &mut Node| {
@@ -126,11 +171,11 @@ impl PlannedEdit {
             check(node, &files)?;
             drop(self.seen);
             Ok::<_, Failure>(ControlFlow::Break(match self.wish {
-                Wish::Draft(draft) => write_edit_by(node, self.origin, id, draft.facts, draft.removes)?,
+                Wish::Draft(draft) => write_draft_by(node, self.origin, id, draft)?,
                 Wish::Revision(revision) => Some(write_revision_by(node, self.origin, id, &revision)?),
             }))
         };
-        let (PlannedEdit { wish, origin, seen, author, turn }, files, check) =
+        let (PlannedEdit { wish, origin, seen, author, turn, .. }, files, check) =
             match node.with(write_if_small).await?? {
                 ControlFlow::Break(edit) => return stored_command(edit).await,
                 ControlFlow::Continue(large) => large,

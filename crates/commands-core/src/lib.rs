@@ -8,8 +8,8 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | bottom: the core | `prelude`, `struct_fields`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `edits`, `changes`, `control` |
-//! | on the core | `common`, `outsiders`, `entrances` |
+//! | bottom: the core | `prelude`, `struct_fields`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `arrivals`, `edits`, `changes`, `control` |
+//! | on the core | `common`, `outsiders`, `entrances`, `admission` |
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
@@ -17,7 +17,9 @@
 // The derive of `short-derive` names this crate, here too.
 extern crate self as commands_core;
 
+pub mod admission;
 pub mod arguments;
+pub mod arrivals;
 pub mod changes;
 pub mod command;
 pub mod common;

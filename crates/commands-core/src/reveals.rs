@@ -46,6 +46,20 @@ pub struct UncoveredPhoto {
     pub album: Option<String>,
 }
 
+/// Why the user is asked before photos enter an album that others see (`admission`).
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[serde(tag = "kind", rename_all = "kebab-case")]
+pub enum Doubt {
+    /// They come from this library of another program, which also holds hidden and deleted photos.
+    Library { folder: String },
+    /// This other album covers a part of the photo.
+    Covered { photo: String, album: String },
+    /// The setting `strip_gps` is on, but the file has to stay as it is.
+    Place { photo: String },
+    /// Another command has removed the photo from this other album, and the user may mean that removal.
+    RemovedApart { photo: String, album: String },
+}
+
 /// A [`Reveals`] whose function has been given its request, so that all requests can be treated alike.
 pub enum Revealed<'a> {
     Nothing,

@@ -1,4 +1,5 @@
-//! The setting `strip_gps`: whether the location is removed from every photo that is added. `Import::new` applies it.
+//! The setting `strip_gps`: whether the location is removed from every photo that is added. `Import::new` applies it to files, and
+//! the gate of `commands-core` to what comes from another album or from the trash.
 //!
 //! A location that members have got cannot be taken back. So unlike the other settings, this one is read from config.toml for each
 //! import, and holds as soon as it is set.

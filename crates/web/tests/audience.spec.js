@@ -106,7 +106,7 @@ test("another computer asks before it shares the album of a phone @desktop", asy
   await press(page.getByRole("dialog"), "Invite");
   await press(page, "Make a code");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
-  await expect(question).toContainText("Phones may add to this album through another of your computers.");
+  await expect(question).toContainText("Phones or folders may add to this album through another of your computers.");
   await press(question, "Cancel");
   await expect(page.getByRole("alert").filter({ hasText: "Nothing was shared." })).toBeVisible();
   expect((await laptop.run("invites")).invites).toEqual([]);

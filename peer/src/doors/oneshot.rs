@@ -11,16 +11,16 @@
 
 use std::time::Instant;
 
+use tokio_util::sync::CancellationToken;
+
 use super::interrupt::Interrupt;
 use super::password::{self, NoPassword};
-use super::perform::CommandError;
+use super::perform::{CommandError, change_setting};
 use super::second_reading::run_typed_task;
 use super::service::offer;
 use super::{CANCELLED, Invocation, block_on, report_failure};
 use commands::DoorTask;
-use commands::api::{
-    AddLibrary, Code, ContactSheet, Failure, Invite, InviteBack, Reply, Request, Result, Sync,
-};
+use commands::api::{AddLibrary, Code, ContactSheet, Failure, Invite, InviteBack, Request, Result, Sync};
 use commands::control::{Control, MAYBE_DONE_HINT};
 use commands::host::{Host, LOCK_WAIT};
 use commands::ui::Ui;
@@ -53,18 +53,17 @@ pub(crate) fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Resul
         Ok(DoorTask::Local(local)) => Ok(super::exit_code_of_output(ui.print_reply(&local))),
         Ok(DoorTask::ChangeSetting(change)) => block_on(async {
             let is_calotype_running = Control::attach(&invocation.settings.home.value).await.is_some();
-            let album = change.typed_album();
-            let answer = Reply::new(change.write(is_calotype_running)?);
-            let code = super::exit_code_of_output(ui.print_reply(&answer));
+            let host = match change.typed_feed() {
+                Some(_) => Box::pin(Host::open(&invocation.settings)).await.ok(),
+                None => None,
+            };
 
-            // The setting is stored also if the home cannot be opened now.
-            if let Some(album) = album
-                && let Ok(host) = Box::pin(Host::open(&invocation.settings)).await
-            {
-                super::perform::warn_of_unknown_album(album, &host.control, &ui).await;
+            let (control, never) = (host.as_ref().map(|host| &host.control), CancellationToken::new());
+            let result = Box::pin(change_setting(change, is_calotype_running, control, &ui, &never)).await;
+            if let Some(host) = host {
                 host.close().await;
             }
-            Ok(code)
+            Ok(exit_code_with_note(result, None, &ui))
         }),
         Ok(task) => block_on(run_with_node(invocation, task, &ui)),
         Err(NoPassword::Failure(failure)) => Err(failure),

@@ -18,11 +18,12 @@ use super::recipe_names::with_image_names_in_reply;
 use super::{compare, folder, join, password, repeat};
 use commands::DoorTask;
 use commands::api::{
-    Approval, Code, ConfirmWords, DeviceCode, Failure, GetImages, GetMetadata, PartlyDone as _, Picture,
-    Register, Reply, Request, Result, SavedFile, ShownImage, Watched,
+    Approval, Code, ConfirmWords, DeviceCode, Failure, FindWatchedAlbum, GetImages, GetMetadata,
+    PartlyDone as _, Picture, Register, Reply, Request, Result, SavedFile, ShownImage, Watched,
 };
 use commands::control::{Control, ReadReply, was_ending};
 use commands::host::run_blocking;
+use commands::settings::SettingChange;
 use commands::ui::{Meter, Ui, picture};
 
 /// How often the progress display is redrawn while the node reports nothing.
@@ -172,13 +173,8 @@ async fn run_door_task(
         }
         DoorTask::Gallery(wish) => Box::pin(web::print_link(wish, control, ui)).await??,
         DoorTask::ChangeSetting(change) => {
-            let album = change.typed_album();
             let is_calotype_running = true;
-            ui.print_reply(&Reply::new(change.write(is_calotype_running)?))?;
-
-            if let Some(album) = album {
-                Box::pin(warn_of_unknown_album(album, control, ui)).await;
-            }
+            Box::pin(change_setting(change, is_calotype_running, Some(control), ui, stop)).await?;
         }
         DoorTask::Local(local) => ui.print_reply(&local)?,
         DoorTask::NeedsPassword { .. } => {
@@ -190,18 +186,35 @@ async fn run_door_task(
     Ok(())
 }
 
-/// Says so if the album that was named for the watched folder is not here. The setting stays, since the album may still come.
-pub(super) async fn warn_of_unknown_album(album: String, control: &Control, ui: &Ui) {
-    let mut request = GetImages { album: Some(album), ..Default::default() };
-    request.select.limit = Some(0);
+/// Writes a setting. If it names an album for the watched folder, the node first asks whether those who see that album may get the
+/// folder's photos. Without a node, or without that album, the setting is stored too, since the files would wait for that yes.
+pub(super) async fn change_setting(
+    change: SettingChange,
+    is_calotype_running: bool,
+    control: Option<&Control>,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    let mut unknown_album = None;
+    if let Some(((dir, album, file), control)) = change.typed_feed().zip(control) {
+        let find =
+            FindWatchedAlbum { dir, album: Some(album), exclude: Vec::new(), settings_file: Some(file) };
 
-    if let Err(failure) = control.ask_at_once(request.into()).await
-        && matches!(failure.code, Code::NotFound | Code::Ambiguous)
-    {
+        match Box::pin(ask_and_confirm(&mut find.into(), control, ui, stop)).await {
+            Err(CommandError::Failure(failure)) if failure.question.is_none() => {
+                unknown_album = Some(failure)
+            }
+            result => drop(result?),
+        }
+    }
+    ui.print_reply(&Reply::new(change.write(is_calotype_running)?))?;
+
+    if let Some(failure) = unknown_album {
         let (message, hint) = (terminal::clean(&failure.message), terminal::clean_advice(&failure.hint));
         ui.print_message(&format!("warning: nothing is added from the folder for now: {message}\n"));
         ui.print_message(&format!("{hint}\n"));
     }
+    Ok(())
 }
 
 /// The usual case: sends a request, puts the node's questions to the person, and prints the reply.

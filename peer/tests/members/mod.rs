@@ -3,6 +3,7 @@
 //! These are the folder's slow tests. `../main.rs` lists its quick ones.
 
 mod absent;
+mod admission;
 mod called;
 mod copying;
 mod cutting_off;
@@ -31,6 +32,7 @@ mod published;
 mod published_changes;
 mod published_state;
 mod published_warnings;
+mod questions;
 mod quitting;
 mod roles;
 mod set_aside;

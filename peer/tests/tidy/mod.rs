@@ -315,6 +315,23 @@ fn every_command_is_written_with_its_origin() {
     assert_eq!(&paths - &without_commands.into(), ["run/origin.rs"].into());
 }
 
+/// `edits.rs` writes a new file's entry only with an `Admitted`. So no command may write past it, and only the gate may make one.
+#[test]
+fn photos_enter_an_album_only_through_the_gate() {
+    let code = shipped_code();
+    let files_with = |texts: &[&str]| -> BTreeSet<&str> {
+        let above_node = code
+            .iter()
+            .filter(|(path, _)| !path.starts_with("crates/node/") && !path.starts_with("crates/engine/"));
+        let files = above_node.filter(|(_, code)| texts.iter().any(|text| code.contains(text)));
+        files.map(|(path, _)| path.as_str()).collect()
+    };
+
+    assert_eq!(files_with(&["Admitted::new("]), ["crates/commands-core/src/admission/mod.rs"].into());
+    let writing = [".write_draft(", ".write_revision(", "LargeEdit::sign("];
+    assert_eq!(files_with(&writing), ["crates/commands-core/src/edits.rs"].into());
+}
+
 /// `Blobs::remove_with` has one caller among the program's crates.
 #[test]
 fn only_one_function_can_delete_an_original() {

@@ -13,6 +13,9 @@ use commands_core::selection::image_choice::ImageChoice;
 /// members of both albums, and your own comments. Other people's comments stay in their album, unless `--comments all` copies
 /// them as quotations.
 ///
+/// If others see the other album, the comments of a private album stay behind, and the setting strip_gps removes the location
+/// from the copies.
+///
 /// The copies use no additional disk space. If an original is not on this computer, it is downloaded first. To revert the
 /// copy, use /undo in the other album.
 #[derive(Debug, Args)]
@@ -38,7 +41,7 @@ pub struct CopyImage {
     pub album: Option<String>,
     pub which: ImageChoice,
     pub to: String,
-    pub comments: WhoseComments,
+    pub comments: Option<WhoseComments>,
 }
 
 impl Command for CopyImage {

@@ -1,4 +1,5 @@
-//! Copies and moves images to another album. Files are stored by their hashes, so only entries and notes are written.
+//! Copies and moves images to another album. Files are stored by their hashes, so only entries and notes are written. The exception
+//! is a file that has to lose its place on the way (`twins`).
 //!
 //! A move is two commands: the copy, and once that is durable the removal. `undoing` links them, so that `/undo` of one takes back
 //! both. `words` says which words go along with an image. Its author and the stars of others go by [`crdt::carry`].
@@ -6,6 +7,7 @@
 pub mod copy_image;
 pub mod move_image;
 pub mod transfer;
+mod twins;
 pub mod uncovering;
 pub mod undoing;
 pub mod words;
@@ -19,9 +21,12 @@ use node::stacks::Reach;
 use node::storage::blobs::discard_if_damaged;
 
 use self::transfer::{Transfer, WhoseComments};
+use self::twins::Twins;
 use crate::images::add_image::again;
 use crate::images::adding::stored_files;
 use crate::images::remove_image::{Removal, left_note, require_right_to_remove};
+use commands_core::admission::{Way, admit};
+use commands_core::arrivals::{Admitted, Arrival};
 use commands_core::changes::effects::RemovedEntry;
 use commands_core::common::apart;
 use commands_core::common::transfers;
@@ -47,7 +52,7 @@ pub struct ImagesAndAlbum {
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
-    /// Whose comments go along (default: own)
+    /// Whose comments go along (default: own, but none from a private album to a shared one)
     #[arg(long, value_name = "WHOSE")]
     pub comments: Option<WhoseComments>,
 }
@@ -55,12 +60,12 @@ pub struct ImagesAndAlbum {
 impl ImagesAndAlbum {
     /// Returns the images, the other album, and whose comments go along. All words after `--to` are the album's name, unless then no
     /// image would be chosen.
-    fn into_parts(mut self, example: &str) -> Result<(ImageChoice, String, WhoseComments)> {
+    fn into_parts(mut self, example: &str) -> Result<(ImageChoice, String, Option<WhoseComments>)> {
         if self.names.is_empty() && !self.select.narrows() {
             self.names = self.to.split_off(1);
         }
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
-        Ok((which.refuse_if_empty(example)?, self.to.join(" "), self.comments.unwrap_or_default()))
+        Ok((which.refuse_if_empty(example)?, self.to.join(" "), self.comments))
     }
 }
 
@@ -93,6 +98,12 @@ pub struct CopiedImages {
     /// How many comments of other people the other album has now.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub comments_quoted: Option<u64>,
+    /// How many of the user's comments stay behind, because they were written in a private album.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub private_comments_left: Option<u64>,
+    /// The names of the copies that have lost their location. They are other files than those in `album`.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub stripped: Vec<String>,
 }
 
 /// What is to be copied, and where.
@@ -105,11 +116,15 @@ struct Plan {
     left: Vec<String>,
     /// The names of those that are not copied, because their files will never come.
     out_of_reach: Vec<String>,
-    /// The users whose stars do not go along.
-    stars_left: Vec<String>,
-    /// How many comments of the images are by other people.
-    comments_of_others: u64,
     is_move: bool,
+    /// What the user has chosen.
+    comments: Option<WhoseComments>,
+}
+
+/// What the gate lets go along.
+struct Terms {
+    twins: Twins,
+    takes_places: bool,
     comments: WhoseComments,
 }
 
@@ -163,30 +178,55 @@ impl Plan {
             out_of_reach.extend(views.extract_if(.., has_no_place).map(|view| view.name));
         }
 
-        let raters = views.iter().flat_map(|view| from.ratings(&view.image.hash)).map(|(user, _)| user);
-        let goes_along = |user: &UserId| {
-            Some(*user) == node.user() || (from.may(user, Role::Viewer) && to.may(user, Role::Viewer))
-        };
-        let outside: BTreeSet<UserId> = raters.filter(|user| !goes_along(user)).collect();
-        let mut stars_left: Vec<String> = outside.iter().map(|user| node.name_of(user)).collect();
+        Ok(Self { from: from.id(), to: to.id(), views, removed, left, out_of_reach, is_move, comments })
+    }
+
+    /// Takes the images through the gate of the other album.
+    async fn admit(&self, node: &Handle) -> Result<(Terms, Admitted)> {
+        let arrivals = self.views.iter().map(|view| Arrival::of(&view.image)).collect();
+        let admission = admit(node, self.to, &Way::Copy { from: self.from }, arrivals).await?;
+
+        let unasked = if admission.takes_comments { WhoseComments::Own } else { WhoseComments::None };
+        let comments = self.comments.unwrap_or(unasked);
+        let terms = Terms { twins: Twins(admission.twins), takes_places: admission.takes_places, comments };
+        Ok((terms, admission.admitted))
+    }
+
+    /// A report that says only what does not go along.
+    fn what_stays_behind(&self, node: &Snapshot, from: &Album, to: &Album, terms: &Terms) -> CopiedImages {
+        let mut raters = BTreeSet::new();
+        let (mut own_comments, mut others_comments) = (0, 0);
+
+        for file in self.views.iter().map(|view| view.image.hash) {
+            // Another member's stars are about the file that they have seen.
+            let goes_along = |user: &UserId| {
+                let is_in_both = from.may(user, Role::Viewer) && to.may(user, Role::Viewer);
+                Some(*user) == node.user() || (is_in_both && !terms.twins.has(&file))
+            };
+            raters.extend(
+                from.ratings(&file).into_iter().map(|(user, _)| user).filter(|user| !goes_along(user)),
+            );
+
+            for comment in from.comments(&file) {
+                match WhoseComments::Own.includes(node, from, &comment) {
+                    true => own_comments += 1,
+                    false => others_comments += 1,
+                }
+            }
+        }
+
+        let mut stars_left: Vec<String> = raters.iter().map(|user| node.name_of(user)).collect();
         stars_left.sort();
+        let count_if = |count: u64, is_so: bool| (count > 0 && is_so).then_some(count);
+        let are_own_private = self.comments.is_none() && terms.comments == WhoseComments::None;
 
-        let all_comments = views.iter().flat_map(|view| from.comments(&view.image.hash));
-        let comments_of_others =
-            all_comments.filter(|comment| !WhoseComments::Own.includes(node, from, comment)).count() as u64;
-
-        Ok(Self {
-            from: from.id(),
-            to: to.id(),
-            views,
-            removed,
-            left,
-            out_of_reach,
+        CopiedImages {
             stars_left,
-            comments_of_others,
-            is_move,
-            comments,
-        })
+            comments_left: count_if(others_comments, terms.comments != WhoseComments::All),
+            comments_quoted: count_if(others_comments, terms.comments == WhoseComments::All),
+            private_comments_left: count_if(own_comments, are_own_private),
+            ..CopiedImages::default()
+        }
     }
 
     /// The files that this machine lacks and needs: the members of the other album can get them only from here.
@@ -208,22 +248,31 @@ impl Plan {
     }
 
     /// The entries and notes for the other album, with the report and the files that they name.
-    fn copies(&self, node: &Snapshot) -> Result<((CopiedImages, BTreeSet<BlobHash>), AlbumId, Wish)> {
+    fn copies(
+        &self,
+        node: &Snapshot,
+        terms: &Terms,
+    ) -> Result<((CopiedImages, BTreeSet<BlobHash>), AlbumId, Wish)> {
         let (from, to) = (album_here(node, self.from)?, album_here(node, self.to)?);
         rights::require_role(node, to, Role::Contributor)?;
         let me = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let (mut copied, mut already, mut files) = (Vec::new(), Vec::new(), BTreeMap::new());
         let now = clock_ms();
 
+        let twins = &terms.twins;
+        let mut stripped = Vec::new();
         let mut entries = Copies::new(from, to, me, now);
         for view in &self.views {
             let file = view.image.hash;
-            let is_new = *files.entry(file).or_insert_with(|| to.images_of_blob(&file).is_empty());
+            let is_new = *files.entry(file).or_insert_with(|| !to.has_file(&twins.target_of(file)));
             if is_new {
-                entries.add_entry(view.added_by, new_entry(node, from, view, now)?);
+                // Nobody else has added a twin, so it cannot be said to be theirs.
+                let author = if twins.has(&file) { me } else { view.added_by };
+                entries.add_entry(author, twins.entry_for(new_entry(node, from, view, now)?));
+                stripped.extend(twins.has(&file).then(|| view.name.clone()));
             }
             if is_new { &mut copied } else { &mut already }
-                .push(RemovedEntry { name: view.name.clone(), hash: file.hex() });
+                .push(RemovedEntry { name: view.name.clone(), hash: twins.target_of(file).hex() });
         }
         let facts = entries.into_facts();
         let new_images =
@@ -232,17 +281,20 @@ impl Plan {
 
         let mut draft = crdt::Draft { facts, removes: Vec::new() };
         if self.is_move || apart::others_can_edit(node, to) {
-            self.renew_known_entries(node, to, Copies::new(from, to, me, now), &mut draft);
+            self.renew_known_entries(node, to, twins, Copies::new(from, to, me, now), &mut draft);
         }
-        draft.facts.extend(words::people(node, from, to, files.keys(), now)?.into_iter().map(Fact::from));
+        draft
+            .facts
+            .extend(words::people(node, from, to, files.keys(), twins, now)?.into_iter().map(Fact::from));
 
         let albums = library_with(node, from);
         let stacks = node::stacks::current(node, from);
-        let Self { is_move, comments: whose, .. } = *self;
+        let is_move = self.is_move;
         let mut corrections = Vec::new();
         for (&file, &is_new) in &files {
             let photo = Photo::among(&albums, stacks.top_above(&file).unwrap_or(file));
-            let words = words::Words { node, from, to, file, photo, is_new, is_move, whose, now };
+            let target = twins.target_of(file);
+            let words = words::Words { node, from, to, file, target, photo, is_new, is_move, terms, now };
             words.add_to(&mut draft);
             corrections.extend(words.corrections().map(Fact::from));
         }
@@ -255,20 +307,20 @@ impl Plan {
         draft.facts.extend(corrections);
 
         let mut stars = Copies::new(from, to, me, now);
-        stars.add_stars(files.into_keys());
+        stars.add_stars(files.into_keys().filter(|file| !twins.has(file)));
         draft.facts.extend(stars.into_facts());
 
         let seen_by = if copied.is_empty() { Vec::new() } else { Publication::following(node, to) };
-        let (album, to) = (from.name().to_owned(), to.name().to_owned());
         let report = CopiedImages {
-            album,
-            to,
+            album: from.name().to_owned(),
+            to: to.name().to_owned(),
             to_id: self.to.hex(),
             copied,
             already,
             left: self.left.clone(),
             seen_by,
-            ..CopiedImages::default()
+            stripped,
+            ..self.what_stays_behind(node, from, to, terms)
         };
         Ok(((report, new_files), self.to, Wish::Draft(draft)))
     }
@@ -279,17 +331,18 @@ impl Plan {
         &self,
         node: &Snapshot,
         to: &Album,
+        twins: &Twins,
         mut copies: Copies<'_>,
         draft: &mut crdt::Draft,
     ) {
         let mut renewed_files = BTreeSet::new();
         for view in self.views.iter().filter(|view| renewed_files.insert(view.image.hash)) {
-            let entries = to.images_of_blob(&view.image.hash).into_iter();
+            let entries = to.images_of_blob(&twins.target_of(view.image.hash)).into_iter();
             let Some(entry) = entries.min_by_key(|entry| entry.image.name != view.image.name) else {
                 continue;
             };
 
-            if Some(view.added_by) == node.user() {
+            if Some(view.added_by) == node.user() || twins.has(&view.image.hash) {
                 let renewal = again::draft(node, to, &entry);
                 draft.facts.extend(renewal.facts);
                 draft.removes.extend(renewal.removes);
@@ -367,16 +420,18 @@ async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSende
         transfers::download(node, missing_files, "the originals", progress_sender).await?;
     }
     Box::pin(replace_bad_originals(node, &plan.views, progress_sender)).await?;
+    let (terms, admitted) = Box::pin(plan.admit(node)).await?;
 
-    let make_copies =
-        move |node: &Snapshot| plan.copies(node).map(|(outcome, to, wish)| ((outcome, plan), to, wish));
+    let make_copies = move |node: &Snapshot| {
+        plan.copies(node, &terms).map(|(outcome, to, wish)| ((outcome, plan), to, wish))
+    };
     let (((mut report, files), plan), edit) = plan_edit(node, Origin::Person, make_copies).await?;
     let are_still_here = |node: &Node, files: &BTreeSet<BlobHash>| {
         let message = "one of these files was freed while it was being copied; nothing was changed";
         let is_so = files.iter().all(|file| node.engine.is_here(file) && !node.engine.is_being_freed(file));
         is_so.then_some(()).ok_or_else(|| Failure::new(Code::Busy, message, "type the command again"))
     };
-    let copy = edit.write_if(node, files, Box::new(are_still_here)).await?;
+    let copy = edit.with(admitted).write_if(node, files, Box::new(are_still_here)).await?;
     report.id = copy.map(|command| command.hex());
     if !plan.out_of_reach.is_empty() {
         let message =
@@ -385,13 +440,8 @@ async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSende
         return Err(Failure::new(Code::Partial, message, hint).with_reply(report));
     }
 
-    let comments_of_others = Some(plan.comments_of_others).filter(|count| *count > 0);
-    let stars_left = plan.stars_left.clone();
-    let comments_left = comments_of_others.filter(|_| plan.comments != WhoseComments::All);
-    let comments_quoted = comments_of_others.filter(|_| plan.comments == WhoseComments::All);
-    let reply = move |report| CopiedImages { stars_left, comments_left, comments_quoted, ..report };
     if !is_move {
-        return Ok(reply(report));
+        return Ok(report);
     }
     let (from, to) = (plan.from, plan.to);
     let remove =
@@ -403,7 +453,7 @@ async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSende
     if let Some((copy, removal)) = copy.zip(removal) {
         undoing::link(node, (to, copy), (from, removal)).await;
     }
-    Ok(reply(CopiedImages { moved: true, ..report }))
+    Ok(CopiedImages { moved: true, ..report })
 }
 
 impl Show for CopiedImages {
@@ -437,14 +487,23 @@ impl Show for CopiedImages {
 }
 
 impl CopiedImages {
-    /// Says what became of the stars and comments of other people.
+    /// Says what became of places, stars and comments.
     fn words_notes(&self) -> String {
-        let mut notes = String::new();
+        let mut notes = names_note("copied without the location, as strip_gps is on", &self.stripped, 5);
+        if self.moved && !self.stripped.is_empty() {
+            notes += &format!("the files with the location are in the trash of {}\n", clean(&self.album));
+        }
 
+        if let Some(count) = self.private_comments_left {
+            let comments = human::count(count, "private comment stays", "private comments stay");
+            notes += &format!("{comments} behind; --comments own takes them along\n");
+        }
         if !self.stars_left.is_empty() {
             let users = human::list_names(&self.stars_left, 10);
-            notes +=
-                &format!("the stars of {users} stay behind: only those of members of both albums go along\n");
+            let unchanged = if self.stripped.is_empty() { "" } else { ", with unchanged files" };
+            notes += &format!(
+                "the stars of {users} stay behind: only those of members of both albums go along{unchanged}\n"
+            );
         }
         if let Some(count) = self.comments_left {
             let comments =

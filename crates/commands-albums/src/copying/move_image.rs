@@ -34,7 +34,7 @@ pub struct MoveImage {
     pub album: Option<String>,
     pub which: ImageChoice,
     pub to: String,
-    pub comments: WhoseComments,
+    pub comments: Option<WhoseComments>,
 }
 
 impl Command for MoveImage {

@@ -9,13 +9,12 @@ use commands_core::prelude::*;
 use commands_core::selection::image_choice::ImageChoice;
 
 /// Whose comments go along into the other album.
-#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, ValueEnum)]
 #[serde(rename_all = "lowercase")]
 pub enum WhoseComments {
     /// Nobody's
     None,
     /// Only your own
-    #[default]
     Own,
     /// Also those of other people, as quotations
     All,
@@ -26,7 +25,8 @@ pub(super) struct Transfer {
     pub which: ImageChoice,
     pub to: String,
     pub is_move: bool,
-    pub comments: WhoseComments,
+    /// `None` leaves it to the gate.
+    pub comments: Option<WhoseComments>,
 }
 
 impl Transfer {

@@ -6,7 +6,9 @@ use crdt::note::people::Naming;
 use crdt::note::{self, Field, Note, NoteView};
 use node::find::photo::Photo;
 
+use super::Terms;
 use super::transfer::WhoseComments;
+use super::twins::Twins;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 
@@ -16,13 +18,15 @@ pub(super) struct Words<'a> {
     pub(super) from: &'a Album,
     pub(super) to: &'a Album,
     pub(super) file: BlobHash,
+    /// The file that `to` gets for it.
+    pub(super) target: BlobHash,
     /// The top of its stack, among all albums of the user.
     pub(super) photo: Photo<'a>,
     /// Whether `to` lacks the image. What it has noted while the image was there before is then replaced; otherwise only its gaps
     /// are filled.
     pub(super) is_new: bool,
     pub(super) is_move: bool,
-    pub(super) whose: WhoseComments,
+    pub(super) terms: &'a Terms,
     pub(super) now: u64,
 }
 
@@ -31,10 +35,11 @@ impl Words<'_> {
         draft.facts.extend(
             self.values().chain(self.sources()).chain(self.tags()).chain(self.comments()).map(Fact::from),
         );
-        let [stars, present] = [self.from, self.to].map(|album| self.node.rating(album, &self.file).mine);
+        let stars = self.node.rating(self.from, &self.file).mine;
+        let present = self.node.rating(self.to, &self.target).mine;
         if let Some(me) = self.node.user().filter(|_| self.replaces(stars, present)) {
-            draft.facts.extend(stars.map(|stars| Fact::Rating { image: self.file, stars, at: self.now }));
-            draft.removes.extend(self.to.rating_ids(&me, &self.file));
+            draft.facts.extend(stars.map(|stars| Fact::Rating { image: self.target, stars, at: self.now }));
+            draft.removes.extend(self.to.rating_ids(&me, &self.target));
         }
     }
 
@@ -44,12 +49,18 @@ impl Words<'_> {
 
     /// The words that have one value.
     fn values(&self) -> impl Iterator<Item = Note> {
-        [Field::Caption, Field::Place, Field::Top].into_iter().filter_map(|field| {
-            let own = self.from.noted(&self.file, field);
-            let value = if field == Field::Caption { own.and_then(fitting) } else { own.map(str::to_owned) };
+        let caption = self.from.noted(&self.file, Field::Caption).and_then(fitting);
+        let shown = self.from.noted(&self.file, Field::Top).and_then(BlobHash::from_hex);
+        let shown = shown.map(|version| self.terms.twins.target_of(version).hex());
 
-            self.is_written(field, value.as_deref()).then(|| Note::of_file(self.file, field, value, self.now))
-        })
+        let mut values = vec![(Field::Caption, caption), (Field::Place, self.place()), (Field::Top, shown)];
+        values.retain(|(field, _)| *field != Field::Place || self.terms.takes_places);
+        values.retain(|(field, value)| self.is_written(*field, value.as_deref()));
+        values.into_iter().map(|(field, value)| Note::of_file(self.target, field, value, self.now))
+    }
+
+    fn place(&self) -> Option<String> {
+        self.from.noted(&self.file, Field::Place).map(str::to_owned)
     }
 
     /// The date and the turn that the photo has among all albums. Their notes keep the time of the correction. Otherwise they would
@@ -61,14 +72,14 @@ impl Words<'_> {
             // Turning a photo back is a correction too, although the other album may show that value without any note.
             let lacks_correction = self.is_new
                 && self.file == self.photo.file()
-                && corrected_at > self.to.noted_at(&self.file, field);
+                && corrected_at > self.to.noted_at(&self.target, field);
             if !lacks_correction && !self.is_written(field, value.as_deref()) {
                 return None;
             }
 
             let entry_time =
-                || self.to.images_of_blob(&self.file).pop().map_or(self.now, |view| view.image.at);
-            Some(Note::of_file(self.file, field, value, corrected_at.unwrap_or_else(entry_time)))
+                || self.to.images_of_blob(&self.target).pop().map_or(self.now, |view| view.image.at);
+            Some(Note::of_file(self.target, field, value, corrected_at.unwrap_or_else(entry_time)))
         })
     }
 
@@ -86,7 +97,7 @@ impl Words<'_> {
     }
 
     fn is_written(&self, field: Field, value: Option<&str>) -> bool {
-        let present = self.to.noted(&self.file, field);
+        let present = self.to.noted(&self.target, field);
 
         // A newer value must not stay behind in the trash because an earlier copy has brought the older one. The shown
         // version is left alone, since the other album's may crop something away.
@@ -95,7 +106,7 @@ impl Words<'_> {
             && present != value
             && present.is_some_and(|present| self.from.has_replaced(&self.file, field, present));
         // A new choice would also settle a conflict there, against a crop that nobody here has seen.
-        let settles_conflict = field == Field::Top && Edits::of(self.to).lost_cut(&self.file).is_some();
+        let settles_conflict = field == Field::Top && Edits::of(self.to).lost_cut(&self.target).is_some();
 
         is_outdated || (self.replaces(value, present) && !settles_conflict)
     }
@@ -103,40 +114,41 @@ impl Words<'_> {
     /// Where its date and its place came from, and the zone of that date.
     fn sources(&self) -> impl Iterator<Item = Note> {
         let taken = self.from.images_of_blob(&self.file).into_iter().next().and_then(|view| view.image.taken);
-        let place = self.from.noted(&self.file, Field::Place).map(str::to_owned);
+        let place = self.place().filter(|_| self.terms.takes_places);
         let zone = taken.as_deref().and_then(|taken| self.from.with_noted_zone(&self.file, taken));
-        let zone = zone.map(|zone| Note::zone(self.file, zone, self.now));
+        let zone = zone.map(|zone| Note::zone(self.target, zone, self.now));
 
         let sources =
             [(Field::Taken, taken), (Field::Place, place)].into_iter().filter_map(|(field, value)| {
                 let value = value?;
-                self.from.source(&self.file, field, &value).note(self.file, field, &value, self.now)
+                self.from.source(&self.file, field, &value).note(self.target, field, &value, self.now)
             });
         sources.chain(zone).filter(|_| self.is_new)
     }
 
     fn tags(&self) -> Vec<Note> {
-        let [tags, present] = [self.from, self.to].map(|album| album.tags(&self.file).collect::<Vec<_>>());
+        let tags: Vec<&str> = self.from.tags(&self.file).collect();
+        let present: Vec<&str> = self.to.tags(&self.target).collect();
         let lacks = |tags: &[&str], tag: &str| !tags.iter().any(|other| note::is_same_tag(other, tag));
         let put_on = tags.iter().filter(|tag| lacks(&present, tag)).map(|tag| (tag, true));
         let taken_off = present.iter().filter(|tag| self.is_new && lacks(&tags, tag)).map(|tag| (tag, false));
-        put_on.chain(taken_off).map(|(tag, is_on)| Note::tag(self.file, tag, is_on, self.now)).collect()
+        put_on.chain(taken_off).map(|(tag, is_on)| Note::tag(self.target, tag, is_on, self.now)).collect()
     }
 
     /// The comments that `to` lacks, with their times.
     fn comments(&self) -> Vec<Note> {
-        let present = self.to.comments(&self.file);
+        let present = self.to.comments(&self.target);
         let mut origins: BTreeSet<_> =
             present.iter().map(|comment| CommentOrigin::of(self.node, comment)).collect();
         let present: BTreeSet<String> =
             present.iter().filter_map(|comment| as_own(self.node, comment)).collect();
         let copy = |comment: &NoteView| {
             let text = as_own(self.node, comment).filter(|text| !present.contains(text))?;
-            Some(Note::of_file(self.file, Field::Comment, Some(text), comment.note.at))
+            Some(Note::of_file(self.target, Field::Comment, Some(text), comment.note.at))
         };
 
         let is_new = |comment: &&NoteView| origins.insert(CommentOrigin::of(self.node, comment));
-        let goes_along = |comment: &&NoteView| self.whose.includes(self.node, self.from, comment);
+        let goes_along = |comment: &&NoteView| self.terms.comments.includes(self.node, self.from, comment);
         self.from.comments(&self.file).iter().filter(goes_along).filter(is_new).filter_map(copy).collect()
     }
 }
@@ -187,6 +199,7 @@ pub(super) fn people<'a>(
     from: &Album,
     to: &Album,
     files: impl Iterator<Item = &'a BlobHash>,
+    twins: &Twins,
     now: u64,
 ) -> Result<Vec<Note>> {
     let mut naming = Naming::new(to, node.user(), now);
@@ -194,7 +207,7 @@ pub(super) fn people<'a>(
     for file in files {
         for (person, area) in people.people_in(file).into_iter().filter(|(person, _)| !person.is_hidden) {
             let Ok(name) = note::tag(&person.name) else { continue };
-            naming.bring(&name, *file, area).map_err(crate::notes::naming::too_many)?;
+            naming.bring(&name, twins.target_of(*file), area).map_err(crate::notes::naming::too_many)?;
         }
     }
     Ok(naming.into_notes())

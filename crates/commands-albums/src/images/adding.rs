@@ -4,6 +4,9 @@
 
 use crdt::fact::Image;
 
+use commands_core::admission::{Way, admit};
+use commands_core::arrivals::{Admitted, Arrival};
+use commands_core::edits::write_admitted_by;
 use commands_core::prelude::*;
 
 /// Checks before any work is done that the user may add images, and returns the album's id.
@@ -61,18 +64,29 @@ pub struct KnownEntry {
     pub hash: String,
 }
 
-/// Adds images as one command, which one `/undo` takes back. Each comes with what it was made from: the path of a file, or the
-/// name of another image.
+/// Adds images that were made of the album's own, as one command, which one `/undo` takes back. Each comes with the name of the
+/// image that it was made from.
 pub async fn add_images(
     node: &Handle,
     album: AlbumId,
     images: Vec<(String, Image)>,
     if_known: IfKnown,
 ) -> Result<AddOutcome> {
-    let start_adding = move |node: &mut Node| start_adding_images(node, album, images, if_known);
+    let admitted = admit_made_images(node, album, &images).await?;
+    let start_adding = move |node: &mut Node| start_adding_images(node, album, images, if_known, &admitted);
     let (outcome, durable) = node.with(start_adding).await??;
     wait_until_stored(durable).await?;
     Ok(outcome)
+}
+
+/// For images that were made of the album's own.
+pub async fn admit_made_images(
+    node: &Handle,
+    album: AlbumId,
+    images: &[(String, Image)],
+) -> Result<Admitted> {
+    let arrivals = images.iter().map(|(_, image)| Arrival::of(image)).collect();
+    Ok(Box::pin(admit(node, album, &Way::Within, arrivals)).await?.admitted)
 }
 
 /// For an edit on the loop. After each new image they take a pass over the album.
@@ -86,9 +100,10 @@ pub(crate) fn start_adding_images(
     album_id: AlbumId,
     images: Vec<(String, Image)>,
     if_known: IfKnown,
+    admitted: &Admitted,
 ) -> Result<(AddOutcome, Option<Durable>)> {
     let turns = turns_of_sources(album_here(node, album_id)?, &images);
-    start_adding_and_removing(node, album_id, images, if_known, turns, Vec::new())
+    start_adding_and_removing(node, album_id, images, if_known, turns, Vec::new(), admitted)
 }
 
 /// Like `start_adding_images`. The same command writes further facts, and removes some entries.
@@ -99,6 +114,7 @@ pub fn start_adding_and_removing(
     if_known: IfKnown,
     words: Vec<Fact>,
     mut removes: Vec<crdt::FactId>,
+    admitted: &Admitted,
 ) -> Result<(AddOutcome, Option<Durable>)> {
     let files = stored_files(images.iter().map(|(_, image)| image));
     let renewal = match &images[..] {
@@ -113,7 +129,7 @@ pub fn start_adding_and_removing(
     facts.extend(renewal.facts);
     facts.extend(words);
     removes.extend(renewal.removes);
-    let edit = write_edit_by(node, Origin::Person, album_id, facts, removes)?;
+    let edit = write_admitted_by(node, Origin::Person, album_id, crdt::Draft { facts, removes }, admitted)?;
     outcome.command = edit.as_ref().map(|edit| edit.command);
     Ok((outcome, edit.map(|edit| edit.durable)))
 }

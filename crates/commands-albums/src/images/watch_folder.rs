@@ -15,6 +15,7 @@ use crate::images::file_stamp::FileStamp;
 use crate::images::grown_file::{AddedBytes, GrownFile, remove_halves};
 use crate::images::watched_notes::{DONE_SPACE, Notes, Outcome, path_hash};
 use commands_core::command::WatchedFolder;
+use commands_core::entrances::FolderFeed;
 use commands_core::prelude::*;
 
 /// Automatically add new photos from a folder, until stopped
@@ -27,7 +28,8 @@ use commands_core::prelude::*;
 /// exports and backups. To watch a folder while calotype up runs, use the setting watch_folder.
 ///
 /// The album is chosen once, at the start. Without --album, it is the album that already has the folder's files, or
-/// otherwise the current album.
+/// otherwise the current album. If others see it, you are asked first. If somebody gets to see it later without your yes, new
+/// files wait until you agree with /connections.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype watch-folder ~/Pictures/phone --album trip
@@ -68,6 +70,8 @@ impl Typed for Arguments {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Appeared {
     pub album: Option<String>,
+    /// The watched folder, as text.
+    pub folder: String,
     #[serde(with = "paths::any_encoding")]
     pub paths: Vec<PathBuf>,
     pub strip_gps: bool,
@@ -103,12 +107,16 @@ impl Command for Appeared {
             return Ok(AddedImages::default());
         }
 
+        let feed = FolderFeed::of(node, self.folder, album).await?;
+        feed.require_agreed(node).await?;
+
         // If the whole command fails, nothing is noted, and the files are tried again. So they are if the user stops it.
         let paths = new_files.iter().map(|file| file.path.clone()).collect();
         let add =
             AddImage { album: Some(album.hex()), paths, strip_gps: self.strip_gps, ..AddImage::default() };
         let mut hashes = BTreeMap::new();
-        let adding = add.add_noting_hashes(FoundBy::Watcher, None, node, progress_sender, &mut hashes);
+        let adding =
+            add.add_noting_hashes(FoundBy::Watcher(feed.agreement), None, node, progress_sender, &mut hashes);
         let (report, _) = Box::pin(adding).await?;
         if progress_sender.is_closed() {
             return report.into_result();

@@ -4,19 +4,20 @@
 //! An album that a person has named for the folder comes first. Next comes the album to which files of the folder have been added
 //! before. Only a folder without such files may get the current album.
 //!
-//! Effects of `FindWatchedAlbum`: none.
+//! Effects of `FindWatchedAlbum`: adds a right.
 
 use std::io::ErrorKind;
 use std::path::Path;
 
+use super::adding::require_right_to_add;
 use super::watch_folder::{albums_with_files_of, has_watched_for};
-use commands_core::entrances::AlbumAudience;
+use commands_core::entrances::{AlbumAudience, FolderFeed};
 use commands_core::prelude::*;
 use commands_core::settings::{FolderBinding, Settings};
 
 const SETTING: &str = "watch_folder";
 
-/// Asks which album a typed `watch-folder` is to feed.
+/// Asks which album a typed `watch-folder` or setting is to feed. If others see that album, the user has to agree.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FindWatchedAlbum {
     pub dir: PathBuf,
@@ -24,6 +25,8 @@ pub struct FindWatchedAlbum {
     pub album: Option<String>,
     /// The patterns of `--exclude`. The user is asked about one that matches nothing.
     pub exclude: Vec<String>,
+    /// The config.toml, if the folder is that of the setting.
+    pub settings_file: Option<PathBuf>,
 }
 
 /// The album that a watched folder feeds.
@@ -51,11 +54,33 @@ impl Command for FindWatchedAlbum {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        match self.album {
-            Some(label) => album_named(node, label).await,
-            None => album_by_files(node, self.dir, None, Fallback::Current).await,
+        let album = match self.album {
+            Some(label) => album_named(node, label).await?,
+            None => album_by_files(node, self.dir.clone(), None, Fallback::Current).await?,
+        };
+
+        if let Some(feed) = begin_feed(node, &self.dir, &album, None).await? {
+            Box::pin(feed.require_consent(node)).await?;
         }
+        // The setting is changed only after a yes.
+        if self.settings_file.is_some() {
+            begin_feed(node, &self.dir, &album, self.settings_file).await?;
+        }
+        Ok(album)
     }
+}
+
+/// `None` while the user cannot add to the album, which the first file then reports.
+async fn begin_feed(
+    node: &Handle,
+    dir: &Path,
+    album: &WatchedAlbum,
+    settings_file: Option<PathBuf>,
+) -> Result<Option<FolderFeed>> {
+    let Ok(id) = require_right_to_add(node, Some(album.album_id.clone())).await else {
+        return Ok(None);
+    };
+    FolderFeed::begin(node, dir.display().to_string(), id, settings_file).await.map(Some)
 }
 
 /// To whom the setting `watch_folder` belongs.
@@ -114,6 +139,7 @@ pub async fn bind_watch_folder(
         with_household: false,
     };
     note_binding(&binding, stored.as_ref(), &settings.file)?;
+    begin_feed(node, dir, &album, Some(settings.file.clone())).await?;
     Ok(FolderOwner::ThisHome(album))
 }
 

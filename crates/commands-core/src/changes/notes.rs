@@ -163,9 +163,9 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
         }
         (Field::Place, None) => format!("gave {image} the place of the file again"),
         (Field::Source, _) if note.key == SET_UP_FOR_PHONES => {
-            "noted that phones add to the album".to_owned()
+            "noted that phones or folders add to the album".to_owned()
         }
-        (Field::Source, _) => "noted who else gets what phones add".to_owned(),
+        (Field::Source, _) => "noted who else gets what phones or folders add".to_owned(),
         (Field::Turn, Some(degrees)) => format!("turned {image} to {degrees}°"),
         (Field::Turn, None) => format!("turned {image} back"),
         (Field::Top, Some(_)) => format!("chose a version to show for {image}"),

@@ -12,6 +12,7 @@
 //! Code that handles every command holds a [`Request`] and a [`Reply`], which hide the types.
 
 mod access;
+pub mod asking;
 mod door_task;
 mod question;
 mod reply;

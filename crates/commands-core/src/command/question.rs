@@ -11,7 +11,7 @@ use terminal::Paint;
 
 use super::{Reply, ReplyType, Request, Result};
 use crate::printing::page::render_reply;
-use crate::reveals::UncoveredPhoto;
+use crate::reveals::{Doubt, UncoveredPhoto};
 
 /// `R` is a [`Request`] within the node, and a [`super::SentRequest`] on the socket and in a door.
 #[derive(Debug, Clone, Serialize, Deserialize)]
@@ -29,6 +29,9 @@ pub struct Question<R = Request> {
     /// The photos of which a yes would show more, for the gallery's page.
     #[serde(skip)]
     pub uncovered: Vec<UncoveredPhoto>,
+    /// What a yes would let into an album that others see, for the gallery's page.
+    #[serde(skip)]
+    pub doubts: Vec<Doubt>,
 }
 
 /// What happens after a no.
@@ -80,7 +83,15 @@ impl Consent {
 impl Question {
     pub fn new(text: String, prompt: &str, confirmed: impl Into<Request>, otherwise: Otherwise) -> Self {
         let (prompt, confirmed) = (prompt.to_owned(), confirmed.into());
-        Question { text, prompt, confirmed, otherwise, facts: None, uncovered: Vec::new() }
+        Question {
+            text,
+            prompt,
+            confirmed,
+            otherwise,
+            facts: None,
+            uncovered: Vec::new(),
+            doubts: Vec::new(),
+        }
     }
 
     /// A question whose text is the page of a reply.
@@ -117,6 +128,7 @@ impl Question {
             otherwise,
             facts: None,
             uncovered: Vec::new(),
+            doubts: Vec::new(),
         })
     }
 }

@@ -30,12 +30,14 @@ pub struct Request {
 /// The answers to what the node asks before a request that reveals something (`Command::REVEALS`).
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Agreed {
-    /// To share an album that phones add to.
+    /// To share an album that phones or watched folders add to.
     pub sharing: Consent,
     /// To show what a crop or a `hide` has left out.
     pub uncovering: Consent,
     /// To go on although `--match` may select more than was meant.
     pub selecting: Consent,
+    /// To let photos into an album that others see. A command may ask about several albums, one after the other.
+    pub admitting: Vec<Consent>,
 }
 
 /// A request as it crosses the socket. The table of commands makes a [`Request`] of it again.
@@ -79,7 +81,12 @@ impl Request {
 
     /// The request with a yes to all that the node could ask about it.
     pub fn agreed_to(mut self) -> Self {
-        self.agreed = Agreed { sharing: Consent::All, uncovering: Consent::All, selecting: Consent::All };
+        self.agreed = Agreed {
+            sharing: Consent::All,
+            uncovering: Consent::All,
+            selecting: Consent::All,
+            admitting: vec![Consent::All],
+        };
         self.command.agree();
         self
     }

@@ -1,43 +1,42 @@
-//! Decides whether the files of a phone or a folder may go into their album. A yes covers those whom the user was told of, and nobody
-//! who comes later: the album may also be shared from another computer, or by another member.
+//! Reads from an album who would get the files of a phone or a folder, and holds these files back until the user has agreed to them
+//! all. `recipient.rs` has the rule.
 
 use node::vaults::{LinkState, links_of, open_seats, seats_of_own_codes};
 
-use super::ConnectionKind;
 use super::audience::{AlbumAudience, NAMED_MAX, other_members};
-use super::phone_notes::{agreed_ids, may_be_shared_elsewhere, may_be_shared_unasked, seats_elsewhere};
+use super::phone_notes::{
+    AlbumPast, agreed_in_notes, may_be_shared_elsewhere, may_be_shared_unasked, seats_elsewhere,
+    set_up_for_phones,
+};
+use super::recipient::{Feed, Recipient, are_covered};
 use crate::prelude::*;
 
-/// Stands for whomever another of the user's computers may have let in without asking.
-const SHARED_ELSEWHERE: &str = "shared elsewhere";
+/// The problem of files that were held back. It is outdated as soon as the user agrees.
+pub const NOT_AGREED: &str = "others could see its album";
 
-/// The ids of the other members. A removal ends the yes to a member, so one who has come back has an id that counts the removals.
-fn member_ids(node: &Node, album: &Album) -> Vec<String> {
-    let removals: Vec<_> = album.role_changes().filter(|change| change.is_removal()).collect();
+fn recipients_of(node: &Node, album: &Album) -> BTreeSet<Recipient> {
+    let mut recipients = BTreeSet::new();
 
-    let id_of = |user: UserId| match removals.iter().filter(|removal| removal.user == user).count() {
-        0 => user.hex(),
-        count => format!("{}+{count}", user.hex()),
-    };
-    other_members(album, node.user()).map(id_of).collect()
-}
+    let removed: Vec<_> = album.role_changes().filter(|change| change.is_removal()).collect();
+    for user in other_members(album, node.user()) {
+        let removals = removed.iter().filter(|removal| removal.user == user).count();
+        recipients.insert(Recipient::Member { user, removals });
+    }
 
-/// A link that shows the whole album has a second id, so that the yes to a selection ends if the link is widened.
-fn link_ids(node: &Node, album: &Album) -> Vec<String> {
-    let mut ids = Vec::new();
     for link in AlbumAudience::of_new_photos(node, album).links {
         if !link.is_selection {
-            ids.push(format!("{}+all", link.id));
+            recipients.insert(Recipient::LinkToAll(link.id.clone()));
         }
-        ids.push(link.id);
+        recipients.insert(Recipient::Link(link.id));
     }
-    ids
-}
 
-/// The ids of the open seats of all invitations to an album that are known here.
-fn invited_ids(node: &Node, album: &Album) -> Vec<String> {
-    let known_here = open_seats(node, album).into_iter().map(|seat| seat.hex());
-    known_here.chain(seats_elsewhere(node, album)).collect()
+    let seats = open_seats(node, album).into_iter().chain(seats_elsewhere(node, album));
+    recipients.extend(seats.map(Recipient::Seat));
+
+    if may_be_shared_unasked(node, album) {
+        recipients.insert(Recipient::SharedElsewhere);
+    }
+    recipients
 }
 
 /// The names of those who have made these invitations, sorted.
@@ -63,10 +62,10 @@ pub struct FurtherAudience {
 }
 
 impl FurtherAudience {
-    pub fn of(kind: ConnectionKind, node: &Node, album: &Album) -> Self {
+    pub fn of(feed: Feed, node: &Node, album: &Album) -> Self {
         FurtherAudience {
             inviters: inviters(node, album),
-            may_be_shared: kind == ConnectionKind::Phone && may_be_shared_elsewhere(node, album),
+            may_be_shared: feed == Feed::Automatic && may_be_shared_elsewhere(node, album),
         }
     }
 
@@ -92,58 +91,81 @@ impl FurtherAudience {
 }
 
 /// All who would see a photo that a connection adds now, in words. It is `None` only if the album is private.
-pub fn upload_audience_text(kind: ConnectionKind, node: &Node, album: &Album) -> Option<String> {
-    let further = FurtherAudience::of(kind, node, album);
+pub fn upload_audience_text(feed: Feed, node: &Node, album: &Album) -> Option<String> {
+    let further = FurtherAudience::of(feed, node, album);
     further.text_after(&AlbumAudience::of_new_photos(node, album))
 }
 
-/// Who may see what a connection sends, by the ids of members, of links and TVs, and of the seats of invitations.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
-#[serde(transparent)]
-pub struct Agreement(BTreeSet<String>);
+/// Those who may see what a feed sends.
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, serde::Deserialize)]
+#[serde(from = "Vec<String>", into = "Vec<String>")]
+pub struct Agreement(BTreeSet<Recipient>);
+
+impl From<Vec<String>> for Agreement {
+    fn from(texts: Vec<String>) -> Self {
+        Agreement(texts.iter().map(|text| Recipient::read(text)).collect())
+    }
+}
+
+impl From<Agreement> for Vec<String> {
+    fn from(agreement: Agreement) -> Self {
+        agreement.0.iter().filter_map(Recipient::to_text).collect()
+    }
+}
 
 impl Agreement {
-    /// To all who would get a photo that is added now. Whoever joins gets the earlier photos too, so open invitations count.
+    /// To all who would get a photo that is added now.
     pub fn to_everybody_in(node: &Node, album: &Album) -> Self {
-        let members = member_ids(node, album).into_iter();
-        let links = link_ids(node, album);
-        let seats = invited_ids(node, album);
-        let mut everybody: BTreeSet<String> = members.chain(links).chain(seats).collect();
-
-        if may_be_shared_unasked(node, album) {
-            everybody.insert(SHARED_ELSEWHERE.to_owned());
-        }
-        Agreement(everybody)
+        Agreement(recipients_of(node, album))
     }
 
     pub fn is_empty(&self) -> bool {
         self.0.is_empty()
     }
 
-    /// Whether the user has agreed to all who would get a photo that is added now, by this yes or by one on another computer. A yes to an
-    /// invitation covers who has joined by it, unless they were ever removed.
-    pub fn covers(&self, kind: ConnectionKind, node: &Node, album: &Album) -> bool {
-        let mut covered = self.0.clone();
-        covered.extend(agreed_ids(node, album));
+    /// Whether the user has agreed to all who would get a photo that is added now, by this yes or by one on another computer.
+    pub fn covers(&self, feed: Feed, node: &Node, album: &Album) -> bool {
+        let mut agreed = self.0.clone();
+        agreed.extend(agreed_in_notes(node, album).0);
 
+        let mut joined = Vec::new();
         for (seat, users) in album.invited_by() {
-            if covered.contains(&seat.hex()) {
-                covered.extend(users.iter().map(UserId::hex));
+            joined.extend(users.iter().map(|user| (seat, *user)));
+        }
+        are_covered(feed, &recipients_of(node, album), &agreed, &joined)
+    }
+
+    /// Errors: `busy`, as the files wait until [`Agreement::covers`] holds.
+    pub async fn require(&self, feed: Feed, node: &Handle, id: AlbumId) -> Result<()> {
+        let agreement = self.clone();
+        let check = move |node: &mut Node| {
+            let album = album_here(node, id)?;
+            if !agreement.covers(feed, node, album) {
+                return Err(Failure::new(Code::Busy, NOT_AGREED, ""));
             }
+            Ok(may_be_shared_unasked(node, album))
+        };
+        let is_unsure = node.with(check).await??;
+
+        // The feed may be older than these notes, or its album may continue another one. An unsure album gets its note only with a yes.
+        if feed == Feed::Automatic && !is_unsure {
+            set_up_for_phones(node, id.hex(), AlbumPast::Unknown).await?;
         }
-        // Each file is put into a folder on purpose, so a mere doubt does not hold it back.
-        if kind == ConnectionKind::Folder {
-            covered.insert(SHARED_ELSEWHERE.to_owned());
-        }
-        Self::to_everybody_in(node, album).0.is_subset(&covered)
+        Ok(())
     }
 
-    /// The ids that `before` lacks.
-    pub fn newcomers_since(&self, before: &Self) -> Vec<String> {
-        self.0.difference(&before.0).filter(|id| *id != SHARED_ELSEWHERE).cloned().collect()
+    /// The same without whom the user's other computers may let in. No yes is ever stored for those.
+    pub(super) fn without_doubt(&self) -> Self {
+        self.newcomers_since(&Agreement::default())
     }
 
-    pub fn add(&mut self, ids: &[String]) {
-        self.0.extend(ids.iter().cloned());
+    /// Those whom `before` lacks.
+    pub fn newcomers_since(&self, before: &Self) -> Self {
+        let newcomers = self.0.difference(&before.0);
+        Agreement(newcomers.filter(|recipient| **recipient != Recipient::SharedElsewhere).cloned().collect())
+    }
+
+    pub fn add(&mut self, others: &Self) {
+        self.0.extend(others.0.iter().cloned());
     }
 }

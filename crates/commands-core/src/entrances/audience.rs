@@ -20,7 +20,7 @@ pub struct AlbumAudience {
     pub links: Vec<Publication>,
 }
 
-pub(super) fn other_members(album: &Album, me: Option<UserId>) -> impl Iterator<Item = UserId> {
+pub(crate) fn other_members(album: &Album, me: Option<UserId>) -> impl Iterator<Item = UserId> {
     let others = album.members().filter(move |member| member.role > Role::None && Some(member.user) != me);
     others.map(|member| member.user)
 }

@@ -3,7 +3,7 @@
 
 use std::net::SocketAddr;
 
-use super::{Audience, Entrance, Record};
+use super::{Audience, Entrance, Feed, Record};
 use crate::prelude::*;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, clap::ValueEnum, Serialize, Deserialize)]
@@ -24,6 +24,13 @@ pub enum Ending {
 }
 
 impl ConnectionKind {
+    pub fn feed(self) -> Feed {
+        match self {
+            ConnectionKind::Phone => Feed::Automatic,
+            ConnectionKind::Folder => Feed::ByHand,
+        }
+    }
+
     pub fn noun(self) -> &'static str {
         match self {
             ConnectionKind::Phone => "phone",

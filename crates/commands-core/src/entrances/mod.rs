@@ -20,18 +20,21 @@ mod household_tv;
 pub mod moving;
 pub mod phone_notes;
 mod ports;
+mod recipient;
 mod record;
 pub mod shared_album;
 mod stored_guests;
 pub mod televisions;
 pub mod tv_announcing;
+mod watched;
 
 use std::net::{IpAddr, Ipv4Addr};
 
 use data_encoding::HEXLOWER;
 use rand::RngCore as _;
 
-pub use self::agreement::{Agreement, FurtherAudience, upload_audience_text};
+pub use self::agreement::{Agreement, FurtherAudience, NOT_AGREED, upload_audience_text};
+pub(crate) use self::audience::other_members;
 pub use self::audience::{AlbumAudience, GUESTS_GET, VISITORS_GET};
 pub use self::audience_change::AudiencesBefore;
 pub use self::away::{AwayPass, ProxyWish, path_of_person};
@@ -39,8 +42,10 @@ pub use self::certificate::Certificate;
 pub use self::connection::{ConnectionKind, DavConnection, Ending};
 pub use self::folder::GalleryFolder;
 pub use self::ports::{Claim, Holder, Listening, OpenedPort};
+pub use self::recipient::Feed;
 pub use self::record::{Audience, Browser, Entrance, Guest, PAIRING_LIFE, PairingLink, Proxy, Record};
 pub use self::televisions::{Television, Televisions, is_private_address};
+pub use self::watched::FolderFeed;
 use crate::prelude::*;
 
 /// The address at which only this machine is served. All others are addresses of the local network, and use TLS.

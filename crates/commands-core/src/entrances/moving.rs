@@ -44,6 +44,7 @@ impl Move {
     fn rewrite(self, record: &mut Record) {
         let mut albums: Vec<&mut String> = record.televisions.albums_mut().collect();
         albums.extend(&mut record.phone_albums);
+        albums.extend(record.watched_folders.iter_mut().map(|feed| &mut feed.album));
         albums.extend(record.links.iter_mut().filter_map(|link| link.album.as_mut()));
         albums.extend(record.browsers.iter_mut().filter_map(|browser| browser.album.as_mut()));
         albums.extend(record.connections.iter_mut().filter_map(|connection| connection.album.as_mut()));

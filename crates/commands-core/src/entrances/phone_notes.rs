@@ -1,4 +1,4 @@
-//! What a user's computers tell each other about the albums that phones add to (docs/internals/protocol.md §22).
+//! What a user's computers tell each other about the albums that phones or watched folders add to (docs/internals/protocol.md §22).
 //!
 //! A phone uploads through one computer, while another may share its album. The first hears of a member or a link only at the next
 //! sync, so it cannot rely on that news. Instead it leaves a note in the album, and from then on each of the user's computers asks
@@ -11,11 +11,12 @@
 //! | `agreed ID` | The user has agreed that this member, link or seat of an invitation gets what the phones add. |
 //! | `seat ID UNTIL` | The writer has an invitation code with this seat. Nothing else in an album tells of a code. |
 
-use crdt::id::PublicKey;
+use crdt::id::{InviteId, PublicKey};
 use crdt::note::{Field, Note, NoteView};
 use node::account::program_versions::asks_about_phones;
 use node::vaults::seats_of_own_codes;
 
+use super::Agreement;
 use crate::changes::link_notes::{SET_UP_FOR_PHONES, UNHEARD};
 use crate::prelude::*;
 
@@ -75,24 +76,26 @@ pub fn may_be_fed_elsewhere(node: &Node, album: &Album) -> bool {
     set_ups.any(|view| has_other_computers(node) || !node.engine.is_own_actor(&view.id.actor))
 }
 
-/// The ids of those to whom the user has agreed on any computer.
-pub(super) fn agreed_ids(node: &Snapshot, album: &Album) -> Vec<String> {
-    let id_of = |view: NoteView| view.note.key.strip_prefix(AGREED).map(str::to_owned);
-    own_notes(node, album).into_iter().filter_map(id_of).collect()
+/// Those to whom the user has agreed on any computer.
+pub(super) fn agreed_in_notes(node: &Snapshot, album: &Album) -> Agreement {
+    let text_of = |view: NoteView| view.note.key.strip_prefix(AGREED).map(str::to_owned);
+    let texts: Vec<String> = own_notes(node, album).into_iter().filter_map(text_of).collect();
+    texts.into()
 }
 
 /// The ids of the open seats of the codes that the user's other computers have made.
-pub(super) fn seats_elsewhere(node: &Node, album: &Album) -> Vec<String> {
-    let taken: BTreeSet<String> = album.invited_by().keys().map(|seat| seat.hex()).collect();
+pub(super) fn seats_elsewhere(node: &Node, album: &Album) -> Vec<InviteId> {
+    let taken = album.invited_by();
     let open_seat = |view: NoteView| {
         let (seat, until) = view.note.key.strip_prefix(SEAT)?.split_once(' ')?;
-        let is_open = clock_ms() < until.parse().ok()? && !taken.contains(seat);
+        let seat = InviteId::from_hex(seat)?;
+        let is_open = clock_ms() < until.parse().ok()? && !taken.contains_key(&seat);
 
         // The code of a revoked computer lets nobody in, and that computer can no longer remove its note.
         let (user, computer) = album.signer_of(&view.id.header)?;
         let works = is_open && !node.is_device_revoked(&user, &computer);
 
-        (works && !node.engine.is_own_actor(&view.id.actor)).then(|| seat.to_owned())
+        (works && !node.engine.is_own_actor(&view.id.actor)).then_some(seat)
     };
     own_notes(node, album).into_iter().filter_map(open_seat).collect()
 }
@@ -129,7 +132,7 @@ pub async fn set_up_for_phones(node: &Handle, album: String, past: AlbumPast) ->
         edit_by(node, Origin::Background, album.id(), notes.collect(), Vec::new())
     };
     wait_until_stored(node.with(write).await??).await?;
-    note_sharing(node, album, Vec::new()).await
+    note_sharing(node, album, Agreement::default()).await
 }
 
 /// Answers in each album in which the user's other computers wait to hear from this one.
@@ -140,14 +143,14 @@ pub(super) async fn answer_other_computers(node: &Handle) -> Result<()> {
     };
     for album in node.with(find_waiting).await? {
         // An album that takes no note now does not hold up the others.
-        let _ = note_sharing(node, album, Vec::new()).await;
+        let _ = note_sharing(node, album, Agreement::default()).await;
     }
     Ok(())
 }
 
 /// Tells the user's other computers which codes are open here, and to whom the user has just agreed. It does nothing unless the album
 /// with this id is set up for phones.
-pub async fn note_sharing(node: &Handle, album: String, agreed: Vec<String>) -> Result<()> {
+pub async fn note_sharing(node: &Handle, album: String, agreed: Agreement) -> Result<()> {
     let write = move |node: &mut Node| {
         let Some(album) = node.album(Some(&album)).ok().filter(|album| is_set_up(node, album)) else {
             return Ok(None);
@@ -170,7 +173,7 @@ pub async fn note_sharing(node: &Handle, album: String, agreed: Vec<String>) -> 
             }
         }
         if may_be_fed_elsewhere(node, album) {
-            new_keys.extend(agreed.iter().map(|id| format!("{AGREED}{id}")));
+            new_keys.extend(Vec::from(agreed).iter().map(|text| format!("{AGREED}{text}")));
         }
 
         let notes = new_keys.iter().map(|key| Note::about_phones(key, clock_ms()).into());

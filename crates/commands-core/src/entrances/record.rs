@@ -34,6 +34,8 @@ pub struct Record {
     pub guests: Vec<Guest>,
     pub proxy: Option<Proxy>,
     pub connections: Vec<DavConnection>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub watched_folders: Vec<super::FolderFeed>,
     pub televisions: Televisions,
     /// Such as `calotype-3f2a9c.local`. It is drawn with the first certificate, and stays when the address changes.
     pub local_name: Option<String>,

@@ -102,9 +102,11 @@ impl SettingChange {
         })
     }
 
-    /// The album that was named for the watched folder. Only a node can tell whether there is one of that name.
-    pub fn typed_album(&self) -> Option<String> {
-        self.typed_album.clone()
+    /// For `watch_folder` with `--album`: the folder, that album, and the path of config.toml. Only a node can tell whether there is
+    /// an album of that name, and who sees it.
+    pub fn typed_feed(&self) -> Option<(PathBuf, String, PathBuf)> {
+        let folder = self.folder_binding.as_ref()?.folder.clone();
+        Some((folder, self.typed_album.clone()?, self.file.clone()))
     }
 
     /// Changes the file. `is_calotype_running` says whether a process goes on that has read the settings before.

@@ -47,10 +47,16 @@ impl PageAnswer {
     }
 
     /// The node's question whether the command may reveal something. After a yes, the page sends the command again with `agreed`.
-    /// Without `uncovered` photos, the question is about the phones that add to the album.
+    /// Without `uncovered` photos and `doubts`, the question is about the phones and folders that add to the album.
     pub(super) fn question_in(failure: &Failure) -> Option<Self> {
-        let Question { confirmed, uncovered, .. } = Question::<Request>::of(failure)?;
-        (confirmed.agreed != Agreed::default()).then(|| Self::question(&confirmed.agreed, uncovered))
+        let Question { confirmed, uncovered, doubts, .. } = Question::<Request>::of(failure)?;
+        if confirmed.agreed == Agreed::default() {
+            return None;
+        }
+
+        let mut answer = Self::question(&confirmed.agreed, uncovered);
+        answer.0.insert("doubts".to_owned(), json!(doubts));
+        Some(answer)
     }
 
     pub fn question(agreed: &Agreed, uncovered: &[UncoveredPhoto]) -> Self {

@@ -7,6 +7,7 @@ use super::input::Input;
 use super::rule::Work;
 use crate::web::change_report::{ChangeReport, FailedImage};
 use commands_core::changes::effects::Effect;
+use commands_core::command::asking::on_behalf_of;
 use commands_core::outsiders::uncovering::require_consent;
 use commands_core::prelude::*;
 use commands_upkeep::history::undo::{Undo, UndoReport, outcome_text, uncovered_by_undos};
@@ -49,6 +50,11 @@ impl Undoing {
                 .node
                 .read_snapshot(move |node| require_consent(&request, uncovered_by_undos(&undos, node)?))
                 .await??;
+
+            for undo in &self.undos {
+                on_behalf_of(runner.with_consent(undo.clone().into()), undo.clone().ask_first(runner.node))
+                    .await?;
+            }
         }
 
         let mut report = ChangeReport::default();

@@ -7,15 +7,15 @@ use crdt::note::{Field, Note};
 use dav::{Fate, StagedFile};
 use node::images::import::{FoundPath, OWN_FOLDER, find_files};
 
+use super::feeders::everybody_in;
 use super::received::again;
-use super::received::warnings::{NOT_AGREED, WITHOUT_PLACE_MAX};
+use super::received::warnings::WITHOUT_PLACE_MAX;
 use super::sent_files::album_with;
 use commands_albums::images::add_image::stated::Stated;
 use commands_albums::images::add_image::{AddImage, AddedImages, FoundBy};
 use commands_albums::images::watch_folder::is_fault_of_file;
-use commands_core::entrances::phone_notes::{AlbumPast, may_be_shared_unasked, set_up_for_phones};
 use commands_core::entrances::shared_album::shared_album;
-use commands_core::entrances::{Agreement, ConnectionKind};
+use commands_core::entrances::{Agreement, ConnectionKind, Feed};
 use commands_core::prelude::*;
 use commands_core::selection::camera_facts;
 
@@ -133,6 +133,7 @@ impl AddReceived {
     async fn add_to(
         &self,
         id: AlbumId,
+        (feed, agreement): (Feed, Agreement),
         paths: Vec<PathBuf>,
         outcome: &mut Outcome,
         node: &Handle,
@@ -141,7 +142,7 @@ impl AddReceived {
         let add = AddImage { album: Some(id.hex()), paths, ..AddImage::default() };
         let stated =
             self.files.iter().map(|file| (file.path.clone(), Stated::new(file, self.label.as_deref())));
-        let found_by = FoundBy::Phone(stated.collect());
+        let found_by = FoundBy::Phone { stated: stated.collect(), feed, agreement };
         let mut hashes = BTreeMap::new();
         let (report, _) =
             Box::pin(add.add_noting_hashes(found_by, None, node, progress_sender, &mut hashes)).await?;
@@ -185,20 +186,10 @@ impl Command for AddReceived {
         let strip_gps = node.strip_gps.is_on().await;
         let album = self.album.clone().unwrap_or_default();
         let maker = self.maker.clone();
-        let agreement = self.agreement.clone();
-        let find_album = move |node: &mut Node| {
-            let album = shared_album(node, &album, &maker)?;
-            if !agreement.covers(self.kind, node, album) {
-                return Err(Failure::new(Code::Usage, NOT_AGREED, ""));
-            }
-            Ok((album.id(), may_be_shared_unasked(node, album)))
-        };
-        let (id, is_unsure) = node.with(find_album).await??;
+        let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
 
-        // The album may have been connected by 0.1.3, or may continue another one. An unsure album gets its note only with a yes.
-        if self.kind == ConnectionKind::Phone && !is_unsure {
-            set_up_for_phones(node, id.hex(), AlbumPast::Unknown).await?;
-        }
+        // The gate would hold the files back too, but only after their places have been noted.
+        self.agreement.require(self.kind.feed(), node, id).await?;
 
         let folder = self.folder.clone();
         let files = self.files.clone();
@@ -219,9 +210,13 @@ impl Command for AddReceived {
 
         for (film, album) in albums_of_moved_photos(node, id, &self).await? {
             let films: Vec<PathBuf> = paths.extract_if(.., |path| *path == film).collect();
-            Box::pin(self.add_to(album, films, &mut outcome, node, progress_sender)).await?;
+
+            // The user has put the film's photo there, for all who see that album.
+            let consent = (Feed::ByHand, everybody_in(node, album.hex()).await?);
+            Box::pin(self.add_to(album, consent, films, &mut outcome, node, progress_sender)).await?;
         }
-        let report = Box::pin(self.add_to(id, paths, &mut outcome, node, progress_sender)).await?;
+        let consent = (self.kind.feed(), self.agreement.clone());
+        let report = Box::pin(self.add_to(id, consent, paths, &mut outcome, node, progress_sender)).await?;
         again::trash_replaced(node, id, &self.files, &place_comers, &outcome.fates).await?;
 
         let looked_at = if strip_gps { 0 } else { 2 * WITHOUT_PLACE_MAX as usize };

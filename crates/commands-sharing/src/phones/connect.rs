@@ -11,9 +11,9 @@ use commands_albums::albums::create_album::CreateAlbum;
 use commands_core::entrances::phone_notes::{AlbumPast, set_up_for_phones};
 use commands_core::entrances::shared_album::{require_right, shared_album};
 use commands_core::entrances::{
-    Agreement, Audience, ConnectionKind, DavConnection, Ending, Holder, Record, THIS_MACHINE, URL_COLUMNS,
-    change_record, checked_label, folder_of, lan_address, new_secret, secret_hash, unserved_note,
-    upload_audience_text,
+    Agreement, Audience, ConnectionKind, DavConnection, Ending, Feed, Holder, Record, THIS_MACHINE,
+    URL_COLUMNS, change_record, checked_label, folder_of, lan_address, new_secret, secret_hash,
+    unserved_note, upload_audience_text,
 };
 use commands_core::prelude::*;
 
@@ -166,7 +166,7 @@ async fn private_album(
     let choose = move |node: &mut Node| {
         let is_private = |album: &&Album| {
             let may_add = shared_album(node, &album.id().hex(), &maker).is_ok();
-            may_add && upload_audience_text(ConnectionKind::Phone, node, album).is_none()
+            may_add && upload_audience_text(Feed::Automatic, node, album).is_none()
         };
         let mut earlier = earlier.iter().rev().filter_map(|id| node.engine.album(&AlbumId::from_hex(id)?));
         if let Some(album) = earlier.find(is_private) {

@@ -6,17 +6,19 @@ use node::custody::Custody;
 use node::health::jobs::JobKind;
 
 use super::received::warnings::{Condition, Intake};
+use super::watched_folders::WatchedFolderEntry;
 use commands_core::entrances::phone_notes::{AlbumPast, set_up_for_phones};
 use commands_core::entrances::{
-    Agreement, AlbumAudience, ConnectionKind, DavConnection, Ending, FurtherAudience, GalleryFolder, Record,
-    URL_COLUMNS, change_record, folder_of, time_text, unserved_note,
+    Agreement, AlbumAudience, ConnectionKind, DavConnection, Ending, FolderFeed, FurtherAudience,
+    GalleryFolder, Record, URL_COLUMNS, change_record, folder_of, time_text, unserved_note,
 };
 use commands_core::prelude::*;
 
 /// List the connected phones and folders, or end a connection
 ///
 /// For each connection, the list shows when the last file arrived, how many files have arrived, and which were refused.
-/// Ending a connection deletes no photos, either on this computer or on the phone.
+/// Ending a connection deletes no photos, either on this computer or on the phone. The list also has the watched folders, with
+/// who sees their albums.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype connections
@@ -25,7 +27,7 @@ pub struct Connections {
     /// End the connection with this id, or `all`
     #[arg(long, value_name = "ID")]
     pub end: Option<String>,
-    /// Show who sees this connection's album, and let its files in after a yes
+    /// Show who sees the album of this connection or watched folder, and let its files in after a yes
     #[arg(long, value_name = "ID", conflicts_with = "end")]
     pub agree: Option<String>,
 }
@@ -53,6 +55,8 @@ impl Typed for Connections {
 pub struct ConnectionList {
     /// The oldest first.
     pub connections: Vec<ConnectionEntry>,
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub watched_folders: Vec<WatchedFolderEntry>,
     /// Ids of those that this command has ended.
     pub ended: Vec<String>,
     /// In the reply to `Feeders`: the album's name, if anything may add to it, here or on another computer.
@@ -174,7 +178,7 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
         for entry in &mut entries {
             let album = entry.album_id.as_deref().and_then(|id| node.album(Some(id)).ok());
             entry.further =
-                album.map(|album| FurtherAudience::of(entry.kind, node, album)).unwrap_or_default();
+                album.map(|album| FurtherAudience::of(entry.kind.feed(), node, album)).unwrap_or_default();
         }
         entries
     };
@@ -311,7 +315,18 @@ impl Command for Connections {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let is_agreeing = self.agree.is_some();
-        let which = self.end.or(self.agree).map(|which| which.to_lowercase());
+        let mut which = self.end.or(self.agree).map(|which| which.to_lowercase());
+
+        let mut watched = FolderFeed::all(node).await?.into_iter();
+        if let Some(feed) = watched.find(|feed| which.as_ref() == Some(&feed.id)) {
+            if !is_agreeing {
+                let hint = "stop the command that watches it, or type \0/config unset watch_folder";
+                return Err(Failure::new(Code::Usage, format!("{} is a watched folder", feed.id), hint));
+            }
+            Box::pin(feed.require_consent(node)).await?;
+            which = None;
+        }
+
         let agreement = match which.clone().filter(|_| is_agreeing) {
             Some(id) => agree_to_everybody(node, id).await?,
             None => Agreement::default(),
@@ -345,7 +360,14 @@ impl Command for Connections {
         })
         .await?;
         let connections = entries(node, record).await?;
-        Ok(ConnectionList { connections, ended, fed_album: None, further: FurtherAudience::default() })
+        let watched_folders = WatchedFolderEntry::all(node).await?;
+        Ok(ConnectionList {
+            connections,
+            watched_folders,
+            ended,
+            fed_album: None,
+            further: FurtherAudience::default(),
+        })
     }
 }
 
@@ -357,10 +379,14 @@ impl Show for ConnectionList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let ended =
             self.ended.iter().map(|id| format!("ended the connection {}\n", shorten(id, USER_NAME_COLUMNS)));
-        let out = ended.chain(self.connections.iter().map(|entry| entry.text(paint))).collect();
+        let connections = self.connections.iter().map(|entry| entry.text(paint));
+        let out = ended
+            .chain(connections)
+            .chain(self.watched_folders.iter().map(|entry| entry.text(paint)))
+            .collect();
         let unserved = self.connections.iter().filter(|it| !it.served && !it.is_ended);
         let mut notes: String = unserved.map(|it| unserved_note(&it.id)).collect();
-        if self.connections.is_empty() {
+        if self.connections.is_empty() && self.watched_folders.is_empty() {
             notes += "nothing is connected\n";
         }
         Page { out, notes, next: self.connections.is_empty().then(|| "\0/connect phone".to_owned()) }

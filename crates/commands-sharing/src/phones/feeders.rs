@@ -1,4 +1,4 @@
-//! Whoever sees an album also sees what its phones send later. So each request that lets others see one first names those
+//! Whoever sees an album also sees what its phones and watched folders send later. So each request that lets others see one first names those
 //! connections, and one that connects a phone or lets its files in first names the album's audience. Such a request says so itself
 //! (`Command::REVEALS`).
 //! The user's other computers ask too, because the album tells them of the phone (`phone_notes.rs`).
@@ -7,9 +7,10 @@
 //! Effects of `Feeders`: none.
 
 use super::connections::{ConnectionList, entries, find_connection};
+use super::watched_folders::WatchedFolderEntry;
 use commands_core::entrances::phone_notes::{may_be_fed_elsewhere, note_sharing};
 use commands_core::entrances::{
-    Agreement, ConnectionKind, FurtherAudience, Record, change_record, folder_of, upload_audience_text,
+    Agreement, ConnectionKind, Feed, FurtherAudience, Record, change_record, folder_of, upload_audience_text,
 };
 use commands_core::prelude::*;
 use commands_core::reveals::Revealed;
@@ -28,10 +29,10 @@ pub struct PhoneWarning {
     pub sharing: Option<FedAlbum>,
 }
 
-/// An album that a request is about to share, with the ids of the connections that the warning names.
+/// An album that a request is about to share, with the ids of the connections and watched folders that the warning names.
 pub struct FedAlbum {
     album: String,
-    connections: Vec<String>,
+    feeds: Vec<String>,
     audience_before: Agreement,
     was_asked: bool,
 }
@@ -48,8 +49,9 @@ impl PhoneWarning {
             let text = Feeders::warning(&list);
 
             let audience_before = everybody_in(node, album.clone()).await.ok()?;
-            let connections = list.connections.into_iter().map(|entry| entry.id).collect();
-            let sharing = Some(FedAlbum { album, connections, audience_before, was_asked: text.is_some() });
+            let connections = list.connections.into_iter().map(|entry| entry.id);
+            let feeds = connections.chain(list.watched_folders.into_iter().map(|entry| entry.id)).collect();
+            let sharing = Some(FedAlbum { album, feeds, audience_before, was_asked: text.is_some() });
             return Some(PhoneWarning { text, prompt: "Share it?", audience: Agreement::default(), sharing });
         }
 
@@ -65,7 +67,7 @@ impl PhoneWarning {
 
         let describe = move |node: &mut Node| {
             let album = node.album(Some(&album)).ok()?;
-            let who = upload_audience_text(kind, node, album)?;
+            let who = upload_audience_text(kind.feed(), node, album)?;
             let name = shorten(album.name(), IMAGE_NAME_COLUMNS);
             let text = format!("all that the {} sends to {name} is seen by {who}\n", kind.noun());
             Some((text, Agreement::to_everybody_in(node, album)))
@@ -79,7 +81,7 @@ impl FedAlbum {
     /// Notes the user's yes for those whom the request has let in. Their ids are known only when it has run.
     pub async fn note_agreement(self, node: &Handle) -> Result<()> {
         if !self.was_asked {
-            return note_sharing(node, self.album, Vec::new()).await;
+            return note_sharing(node, self.album, Agreement::default()).await;
         }
 
         let audience_now = everybody_in(node, self.album.clone()).await?;
@@ -87,8 +89,11 @@ impl FedAlbum {
         note_sharing(node, self.album, newcomers.clone()).await?;
 
         change_record(node, move |_, record| {
-            for connection in record.connections.iter_mut().filter(|it| self.connections.contains(&it.id)) {
-                connection.agreement.add(&newcomers);
+            let of_connections = record.connections.iter_mut().map(|it| (&it.id, &mut it.agreement));
+            let of_folders = record.watched_folders.iter_mut().map(|it| (&it.id, &mut it.agreement));
+
+            for (_, agreement) in of_connections.chain(of_folders).filter(|(id, _)| self.feeds.contains(id)) {
+                agreement.add(&newcomers);
             }
             Ok(())
         })
@@ -96,7 +101,7 @@ impl FedAlbum {
     }
 }
 
-/// Asks for the open connections that add to an album.
+/// Asks for the open connections and the watched folders that add to an album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Feeders {
     pub album: Option<String>,
@@ -125,9 +130,11 @@ impl Feeders {
         for entry in &feeders.connections {
             names.push(format!("the {} {}", entry.kind.noun(), entry.label.as_ref().unwrap_or(&entry.id)));
         }
+        names.extend(feeders.watched_folders.iter().map(|entry| format!("the folder {}", entry.folder)));
 
         let source = if names.is_empty() {
-            "is set up for phones, which may add to it through another of your computers".to_owned()
+            "is set up for phones or folders, which may add to it through another of your computers"
+                .to_owned()
         } else {
             format!("gets all that comes from {}", clean(&human::list_names(&names, NAMED_MAX)))
         };
@@ -145,7 +152,7 @@ impl Feeders {
         };
         let describe = move |node: &mut Node| {
             let album = node.album(label.as_deref())?;
-            let further = FurtherAudience::of(ConnectionKind::Phone, node, album);
+            let further = FurtherAudience::of(Feed::Automatic, node, album);
             let is_fed_elsewhere = may_be_fed_elsewhere(node, album);
             Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), further, is_fed_elsewhere))
         };
@@ -155,9 +162,13 @@ impl Feeders {
         let mut record: Record = blocking(move || folder.read()).await?;
         record.connections.retain(|it| it.ended.is_none() && it.album.as_ref() == Some(&id));
 
-        let fed_album = (is_fed_elsewhere || !record.connections.is_empty()).then_some(name);
+        let mut watched_folders = WatchedFolderEntry::all(node).await?;
+        watched_folders.retain(|entry| entry.album_id == id);
+
+        let is_fed_here = !record.connections.is_empty() || !watched_folders.is_empty();
+        let fed_album = (is_fed_elsewhere || is_fed_here).then_some(name);
         let connections = entries(node, record).await?;
-        Ok((id, ConnectionList { connections, ended: Vec::new(), fed_album, further }))
+        Ok((id, ConnectionList { connections, watched_folders, ended: Vec::new(), fed_album, further }))
     }
 }
 

@@ -7,3 +7,4 @@ pub mod connections;
 pub mod feeders;
 pub mod received;
 pub mod sent_files;
+pub mod watched_folders;

@@ -16,11 +16,14 @@ use node::stacks::{self, Stacks};
 use crate::history::last_change::first_by_person;
 use crate::history::undo_change::{undo_whole_change, undos_of_change};
 use crate::purge::call_back::require_right_and_time;
+use commands_core::admission::{Way, admit_edit};
 use commands_core::changes::effects::{Effect, LogEntry, effects_text};
 use commands_core::changes::history_reader::HistoryReader;
 use commands_core::changes::overruled::later_work::TouchedWork;
 use commands_core::changes::without_copy::{WithoutCopy, ask_members};
+use commands_core::command::asking::only_question;
 use commands_core::common::holders::WITHOUT_ORIGINAL_HINT;
+use commands_core::edits::PlannedEdit;
 use commands_core::entrances::announcements::{Publication, is_of_guest_link, replaced_edit_line};
 use commands_core::entrances::phone_notes::is_note_of_seat;
 use commands_core::outsiders::cuts::{Edits, Lineage};
@@ -260,10 +263,27 @@ pub fn outcome_text(report: &UndoReport) -> String {
 }
 
 impl Undo {
+    async fn admitted_edit(self, node: &Handle) -> Result<(Prepared, PlannedEdit)> {
+        let (prepared, edit) = plan_edit(node, Origin::Person, move |node| self.prepare(node)).await?;
+        Ok((prepared, admit_edit(node, &Way::Unchanged { is_album_guessed: false }, edit).await?))
+    }
+
+    /// Fails with the gate's question about any part of the command's change, if it has one, and changes nothing.
+    pub async fn ask_first(self, node: &Handle) -> Result<()> {
+        let find_parts = move |node: &Snapshot| {
+            let parts = undos_of_change(node, &self);
+            if parts.is_empty() { vec![self] } else { parts }
+        };
+        for part in node.read_snapshot(find_parts).await? {
+            only_question(Box::pin(part.admitted_edit(node)).await)?;
+        }
+        Ok(())
+    }
+
     /// Takes the command back in its own album, durably.
     pub(crate) async fn carry_out(self, node: &Handle) -> Result<UndoReport> {
         let ((mut report, mut files, check, removed, shown_before), edit) =
-            plan_edit(node, Origin::Person, move |node| self.prepare(node)).await?;
+            Box::pin(self.admitted_edit(node)).await?;
         let album = edit.album();
         let command = edit.write_if(node, files.clone(), check).await?.expect("a revision is always written");
         (report.id, report.undone.undone_by) = (command.hex(), Some(command.hex()));

@@ -33,6 +33,8 @@ pub(super) async fn undo_whole_change(node: &Handle, undo: Undo) -> Result<UndoR
         return undo_with_other_half(node, undo).await;
     }
 
+    Box::pin(undo.clone().ask_first(node)).await?;
+
     let node = &node.for_one_change();
     let (mut whole, mut first_failure): (Option<UndoReport>, Option<Failure>) = (None, None);
     for part in parts {

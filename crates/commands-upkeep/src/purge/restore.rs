@@ -10,8 +10,10 @@ use node::stacks::{Reach, Stacks};
 use serde_json::json;
 
 use crate::purge::call_back;
+use commands_core::admission::{Way, admit_edit};
 use commands_core::changes::removers::is_inherited_removal;
 use commands_core::changes::without_copy::{WithoutCopy, ask_members};
+use commands_core::command::asking::only_question;
 use commands_core::common::holders::WITHOUT_ORIGINAL_HINT;
 use commands_core::edits::PlannedEdit;
 use commands_core::prelude::*;
@@ -28,6 +30,9 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 ///
 /// Select the images by name, with patterns such as 'IMG*', or with the flags of get-images. Either all selected images are
 /// restored or none. During the purge delay, giving the name of a purged image cancels its purge.
+///
+/// If others see the album, you are asked about a photo that has a box in another album, that tells its location although
+/// strip_gps is on, or, with --all-albums, that another command has removed from another album.
 ///
 /// Restoring a photo also restores the RAW file, the Live Photo video and the versions that were removed with it.
 #[derive(Debug, Args)]
@@ -55,7 +60,9 @@ impl Typed for Arguments {
         let which = ImageChoice { names: self.names, select: self.select }
             .refuse_if_empty("\0/restore sunset.jpg")?;
         let which = which.with_stacks(self.stacks.are_taken());
-        Ok(DoorTask::Ask(RestoreImages { album: self.albums.label(context), which }.into()))
+        Ok(DoorTask::Ask(
+            RestoreImages { album: self.albums.label(context), which, is_album_guessed: false }.into(),
+        ))
     }
 }
 
@@ -63,6 +70,8 @@ impl Typed for Arguments {
 pub struct RestoreImages {
     pub album: Option<String>,
     pub which: ImageChoice,
+    /// Whether the user has named only the photos, and the program has chosen among their albums.
+    pub is_album_guessed: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -89,7 +98,7 @@ impl Command for RestoreImages {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (returning, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
+        let (returning, edit) = self.admitted_edit(node).await?;
         let (album, mut restored, command) = returning.write(node, edit).await?;
 
         ask_members(node, album, &mut restored.restored).await?;
@@ -142,6 +151,17 @@ impl Returning {
 }
 
 impl RestoreImages {
+    async fn admitted_edit(self, node: &Handle) -> Result<(Returning, PlannedEdit)> {
+        let way = Way::Unchanged { is_album_guessed: self.is_album_guessed };
+        let (returning, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
+        Ok((returning, admit_edit(node, &way, edit).await?))
+    }
+
+    /// Fails with the gate's question, if it has one, and changes nothing.
+    pub async fn ask_first(self, node: &Handle) -> Result<()> {
+        only_question(Box::pin(self.admitted_edit(node)).await)
+    }
+
     fn plan(self, node: &Snapshot) -> Result<(Returning, AlbumId, Wish)> {
         let album = node.album(self.album.as_deref())?;
         rights::require_role(node, album, Role::Contributor)?;

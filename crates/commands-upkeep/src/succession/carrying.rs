@@ -5,6 +5,7 @@ use crdt::op::Op;
 use engine::{OWNERS_QUIT_LINE, QUIT_LINE};
 
 use super::{late_purges, removals};
+use commands_core::admission::{Way, admit_edit};
 use commands_core::prelude::*;
 
 /// The database's space for the [`Mark`] of each archive.
@@ -47,6 +48,7 @@ pub(super) async fn carry(node: &Handle, from: AlbumId, to: AlbumId, scope: Scop
         if photos > 0 {
             forget_other_marks(node, from, to).await?;
         }
+        let edit = admit_edit(node, &Way::Within, edit).await?;
         if Box::pin(edit.write(node)).await?.is_none() {
             node.keep_json(SPACE, &from.0, &mark).await?;
             break;

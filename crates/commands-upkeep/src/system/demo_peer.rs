@@ -58,13 +58,12 @@ impl Command for RateInBurst {
             let id = album.id();
             let files: Vec<BlobHash> = album.entry_refs().map(|entry| entry.file()).collect();
 
-            let mut last_token = None;
+            let mut last_durable = None;
             for image in files {
                 let rating = Fact::Rating { image, stars: 4, at: clock_ms() };
-                let draft = crdt::Draft { facts: vec![rating], removes: Vec::new() };
-                last_token = Some(node.write_draft(Origin::Person, id, &draft).map_err(edit_failure)?.token);
+                last_durable = edit_by(node, Origin::Person, id, vec![rating], Vec::new())?;
             }
-            Ok(last_token.map(|token| node.durable(token)))
+            Ok(last_durable)
         };
         wait_until_stored(node.with(write_ratings).await??).await?;
         reply_done("rated")

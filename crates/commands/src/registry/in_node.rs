@@ -16,6 +16,7 @@ use serde::Deserialize;
 use super::{consent, typed_extension};
 use crate::api::{AddImage, FindWatchedAlbum};
 use commands_albums::albums::heir_warning::WarningsBefore;
+use commands_core::command::asking::on_behalf_of;
 use commands_core::command::{PartlyDone as _, Reply, Request, Result, SentRequest};
 use commands_core::control::{FollowMessages, Watch, lines};
 use commands_core::edits::with_edit_guard;
@@ -179,7 +180,10 @@ async fn check_and_run(
         Some(change) => {
             Box::pin(change.run_with(request.agreed, carry_out_for_page, node, progress_sender)).await
         }
-        None => with_edit_guard(guard, request.run(node, progress_sender)).await,
+        None => {
+            let asker = request.clone();
+            on_behalf_of(asker, with_edit_guard(guard, request.run(node, progress_sender))).await
+        }
     };
     if let Some(fed_album) = fed_album
         && let Err(failure) = Box::pin(fed_album.note_agreement(node)).await

@@ -1,5 +1,6 @@
 // Requests to the program that serves the page.
 
+import { confirmAdmitting } from "./admitting.js";
 import { confirmFeeders } from "./feeders.js";
 import { t } from "./language.js";
 import { learnNames } from "./names.js";
@@ -190,11 +191,12 @@ export class Api {
    */
   async #post(path, json, options = {}) {
     const reply = await this.#postOnce(path, json, options);
-    const { agreed, uncovered } = reply ?? {};
+    const { agreed, uncovered, doubts } = reply ?? {};
     if (!agreed) return reply;
 
     const { confirmSharing = async () => confirmFeeders(await this.run("feeders")) } = options;
-    const isYes = uncovered.length ? await confirmUncovering(uncovered) : await confirmSharing();
+    const confirmRest = () => (doubts?.length ? confirmAdmitting(doubts) : confirmSharing());
+    const isYes = uncovered.length ? await confirmUncovering(uncovered) : await confirmRest();
     if (!isYes) throw new ApiError({ code: "stopped", message: uncovered.length ? t("Nothing was changed.") : t("Nothing was shared.") });
     return this.#post(path, Object.assign({}, json, { agreed }), options);
   }

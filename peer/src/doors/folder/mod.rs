@@ -44,7 +44,7 @@ pub(crate) async fn run(
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
     let WatchedFolder { album, dir, exclude, .. } = folder.clone();
-    let mut request = FindWatchedAlbum { dir, album, exclude }.into();
+    let mut request = FindWatchedAlbum { dir, album, exclude, settings_file: None }.into();
     let album: WatchedAlbum =
         super::question::ask_and_confirm(&mut request, control, ui, stop).await?.take()?;
     let (folder, job) = bind(folder.clone(), &album, control, ui);

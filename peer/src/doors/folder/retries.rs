@@ -4,12 +4,15 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use commands::api::Failure;
+use commands::api::{Code, Failure};
 use node::health::jobs::JobHealth;
 
 /// The pause before another try doubles from the first of these to the second.
 pub(crate) const RETRY_MIN: Duration = Duration::from_secs(2);
 const RETRY_MAX: Duration = Duration::from_secs(5 * 60);
+
+/// The longest pause of a file that only waits, as for the yes of the user, who then expects it to come.
+const WAITING_RETRY_MAX: Duration = Duration::from_secs(15);
 
 /// The pause that follows one of this length.
 pub(crate) fn longer_pause(pause: Duration) -> Duration {
@@ -32,7 +35,10 @@ impl Retries {
     /// Returns whether this is news, because the file has not just failed in the same way.
     pub(super) fn note_failure(&mut self, path: &Path, failure: Failure, now: Instant) -> bool {
         let before = self.0.remove(path);
-        let pause = before.as_ref().map_or(RETRY_MIN, |before| longer_pause(before.pause));
+        let mut pause = before.as_ref().map_or(RETRY_MIN, |before| longer_pause(before.pause));
+        if failure.code == Code::Busy {
+            pause = pause.min(WAITING_RETRY_MAX);
+        }
         let is_news = before.is_none_or(|before| before.failure != failure);
 
         self.0.insert(path.to_owned(), Retry { failure, pause, due: Some(now + pause) });

@@ -125,8 +125,9 @@ impl Sender<'_> {
         retries: &mut Retries,
         not_added: &mut NotAddedFiles,
     ) -> Result<Option<Failure>, CommandError> {
-        let WatchedFolder { album, strip_gps, .. } = self.folder.clone();
-        let appeared = Appeared { album, paths: paths.to_vec(), strip_gps };
+        let WatchedFolder { album, dir, strip_gps, .. } = self.folder.clone();
+        let appeared =
+            Appeared { album, folder: dir.display().to_string(), paths: paths.to_vec(), strip_gps };
 
         let failure = match ask_with_progress(appeared.into(), self.control, self.ui, self.stop).await {
             Ok(reply) => {

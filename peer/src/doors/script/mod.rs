@@ -201,7 +201,7 @@ impl<'a> Script<'a> {
         match task {
             DoorTask::Local(answer) => exit_code_of_output(ui.print_reply(&answer)),
             // Only a node can check a named album, so such a change goes the usual way.
-            DoorTask::ChangeSetting(change) if change.typed_album().is_none() => {
+            DoorTask::ChangeSetting(change) if change.typed_feed().is_none() => {
                 // The rest of the script keeps the settings with which it began.
                 let is_calotype_running = true;
                 match change.write(is_calotype_running).map(Reply::new) {

@@ -7,6 +7,7 @@
 //! Effects of `AddClassic`, `AddClassics`: part of `add-image`.
 
 use std::ffi::OsStr;
+use std::sync::Arc;
 
 use crdt::fact::Image;
 
@@ -14,6 +15,8 @@ use super::{AddedImages, KnownImage, again};
 use crate::images::adding::{
     AddOutcome, IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_images,
 };
+use commands_core::admission::{Way, admit};
+use commands_core::arrivals::{Admitted, Arrival};
 use commands_core::prelude::*;
 
 /// Entries that one turn of the node's loop adds.
@@ -92,8 +95,27 @@ pub(super) fn with_any_word(
     AddClassic::of_words(&[&*name, &derived, &size], context.album())
 }
 
+/// If this computer has the file of such an entry, the members get it from here.
+async fn admit_entries(node: &Handle, id: AlbumId, entries: &[AddClassic]) -> Result<Admitted> {
+    let images = entries.iter().filter_map(|entry| entry.checked_image().ok());
+    let mut arrivals: Vec<Arrival> = images.map(|(_, image)| Arrival::of(&image)).collect();
+
+    let blobs = node.blobs.clone();
+    let mark_own_files = move || {
+        arrivals.iter_mut().for_each(|arrival| arrival.is_own_original = blobs.has(&arrival.file.0));
+        arrivals
+    };
+    let arrivals = blocking(mark_own_files).await;
+    Ok(admit(node, id, &Way::Unchanged { is_album_guessed: false }, arrivals).await?.admitted)
+}
+
 /// Starts the edit for one entry. If the album has it under this name, it gets a new dot.
-fn start_adding(node: &mut Node, id: AlbumId, (name, image): (String, Image)) -> Result<StartedEdit> {
+fn start_adding(
+    node: &mut Node,
+    id: AlbumId,
+    (name, image): (String, Image),
+    admitted: &Admitted,
+) -> Result<StartedEdit> {
     let album = album_here(node, id)?;
     let mut known = album.images_of_blob(&image.hash);
     known.retain(|view| view.image.name == name);
@@ -101,11 +123,11 @@ fn start_adding(node: &mut Node, id: AlbumId, (name, image): (String, Image)) ->
     // The user must not sign another member's recipe, so beside such a version the entry is written as it was typed.
     let repeatable = known.iter().find(|view| view.image.version.is_none() || Some(view.user) == node.user());
     if repeatable.is_none() && !known.is_empty() {
-        return start_adding_images(node, id, vec![(name, image)], IfKnown::AddAgain);
+        return start_adding_images(node, id, vec![(name, image)], IfKnown::AddAgain, admitted);
     }
     let draft = repeatable.map(|entry| again::draft(node, album, entry));
 
-    let (outcome, durable) = start_adding_images(node, id, vec![(name, image)], IfKnown::LeaveOut)?;
+    let (outcome, durable) = start_adding_images(node, id, vec![(name, image)], IfKnown::LeaveOut, admitted)?;
     match draft {
         Some(draft) => Ok((outcome, edit_by(node, Origin::Person, id, draft.facts, draft.removes)?)),
         None => Ok((outcome, durable)),
@@ -193,12 +215,15 @@ impl Command for AddClassics {
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let id = require_right_to_add(node, self.album).await?;
+        let admitted = Arc::new(Box::pin(admit_entries(node, id, &self.entries)).await?);
+
         let mut edits = Edits { entries: self.entries.into_iter(), ..Edits::default() };
         while edits.entries.len() > 0 && edits.failure.is_none() {
             let (began, is_linked) =
                 (tokio::time::Instant::now(), node.with(|node| node.engine.linked().count() > 0).await?);
+            let admitted = Arc::clone(&admitted);
             let turn = move |node: &mut Node| {
-                edits.start_some(|image| start_adding(node, id, image));
+                edits.start_some(|image| start_adding(node, id, image, &admitted));
                 edits
             };
             edits = node.with(turn).await?;

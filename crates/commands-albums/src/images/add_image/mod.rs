@@ -7,9 +7,9 @@
 //!
 //! Effects of `add-image`: adds a file.
 
+mod admitting;
 pub mod again;
 mod classic;
-mod covered;
 mod dry_run;
 mod people;
 mod previews;
@@ -27,6 +27,7 @@ use node::images::import::{self, CheckedFile, EXCLUDED, Exclusions, FoundPath, I
 use node::images::library::SentFolders;
 use node::loading::{AlbumUse, OneAlbum};
 
+use self::admitting::Admitting;
 pub use self::classic::{AddClassic, AddClassics};
 pub use self::removed::{FoundBy, RemovedFile};
 
@@ -37,6 +38,7 @@ pub use self::words::{LostWords, WordCounts};
 use self::words::{Telling, ToldFile, restore_entry, settle_sidecars};
 use crate::images::adding::{self, IfKnown, check_image_name, entries_of, require_right_to_add};
 use crate::images::folder_albums::{FolderAlbums, add_as_albums};
+use commands_core::arrivals::Admitted;
 use commands_core::outsiders::WAITING_TAG;
 use commands_core::prelude::*;
 use commands_core::rights::will_contribute;
@@ -50,7 +52,8 @@ use commands_core::rights::will_contribute;
 /// Captions, keywords, ratings, dates and locations are imported from the photo and from its sidecar files (x.jpg.xmp,
 /// x.xmp, or the JSON files of a Google export). They never replace what a member has entered. A ZIP file is read like a
 /// folder. Give all parts of a Google or iCloud export in one command. Photos that were hidden or deleted in those services
-/// are listed in the output, but not added.
+/// are listed in the output, but not added. The libraries of Apple's Photos and of Immich do not tell which those are, so you
+/// are asked before their files go into an album that others see.
 ///
 /// --strip-gps removes the GPS location from each photo before anything is stored, and ignores the locations in sidecar
 /// files. The picture itself does not change, but the file in the album then differs from your file. A file whose
@@ -273,6 +276,8 @@ impl AddImage {
             None => require_right_to_add(node, self.album).await?,
         };
         let unwanted = removed::unwanted_files(node, id, &found_by, &self.paths).await?;
+        let admitting =
+            Admitting { album: id, found_by: &found_by, is_sent: sent.is_some(), is_dry_run: self.dry_run };
         let frames = previews::sent_frames(sent.as_ref());
         let home = node.with(|node| node.home.path().to_owned()).await?;
         let exclusions = read_exclusions(&self.exclude, &self.paths)?;
@@ -283,13 +288,15 @@ impl AddImage {
             let hint = "add them without --as, or one at a time";
             return Err(Failure::new(Code::Usage, message, hint));
         }
+        Box::pin(admitting.before_import(node, &sources)).await?;
+
         let if_known = if name.is_some() { IfKnown::AddAgain } else { IfKnown::LeaveOut };
         let import = Import::new(node, id, name, self.strip_gps).await.without(unwanted).with_frames(frames);
         let import =
-            import.awaiting_paused_copies(matches!(found_by, FoundBy::Watcher)).with_dry_run(self.dry_run);
+            import.awaiting_paused_copies(matches!(found_by, FoundBy::Watcher(_))).with_dry_run(self.dry_run);
         let (mut outcomes, mut found) =
             Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
-        Box::pin(covered::leave_out(node, id, &found_by, &mut outcomes)).await?;
+        let admitted = Box::pin(admitting.after_import(node, &sources, &mut outcomes)).await?;
         if self.dry_run {
             let mut report = report.with_dry_run(node, id, outcomes).await?;
             report.paths_mut().for_each(|path| sources.show_origin(path));
@@ -298,7 +305,7 @@ impl AddImage {
         settle_sidecars(node, id, &outcomes, &mut found).await?;
         let (mut images, mut removed_files, mut told_files) = (Vec::new(), Vec::new(), Vec::new());
         let stated_of = |path: &PathBuf| match &found_by {
-            FoundBy::Phone(stated) | FoundBy::Visitor { stated, .. } => stated.get(path),
+            FoundBy::Phone { stated, .. } | FoundBy::Visitor { stated, .. } => stated.get(path),
             _ => None,
         };
         let mut words_of = |path: &PathBuf, hash| {
@@ -343,7 +350,8 @@ impl AddImage {
         let images = sort_bursts(images).into_iter().map(|image| (image.path, image.image)).collect();
         let lost = |(path, reason): (PathBuf, String)| LostWords { path: path.display().to_string(), reason };
         report.words_left_out = found.unreadable.into_iter().map(lost).collect();
-        let (mut report, command) = report.add(node, id, images, told_files, if_known, found_by).await?;
+        let addition = Addition { images, told_files, if_known, found_by, admitted };
+        let (mut report, command) = report.add(node, id, addition).await?;
         Box::pin(report.make_lacking_previews(node, id, progress_sender)).await;
         report.paths_mut().for_each(|path| sources.show_origin(path));
         Ok((report, command))
@@ -386,6 +394,16 @@ fn list_files(paths: &[PathBuf], is_excluded: IsExcluded<'_>, report: &mut Added
 
 /// Tells whether `--exclude` leaves out the file with this path.
 type IsExcluded<'a> = &'a dyn Fn(&std::path::Path) -> bool;
+
+/// What an import is about to write.
+struct Addition {
+    /// Each with the path of its file.
+    images: Vec<(String, Image)>,
+    told_files: Vec<ToldFile>,
+    if_known: IfKnown,
+    found_by: FoundBy,
+    admitted: Admitted,
+}
 
 /// An image that the album does not have yet.
 struct NewImage {
@@ -491,16 +509,14 @@ impl AddedImages {
         node::vaults::keep_until_admitted(node, id, facts).await.map(|()| report)
     }
 
-    /// Adds the images and the words to the album, and returns the report and the id of the command. Each image comes with the path of its file.
+    /// Adds the images and the words to the album, and returns the report and the id of the command.
     async fn add(
         mut self,
         node: &Handle,
         id: AlbumId,
-        images: Vec<(String, Image)>,
-        told_files: Vec<ToldFile>,
-        if_known: IfKnown,
-        found_by: FoundBy,
+        addition: Addition,
     ) -> Result<(AddedImages, Option<CommandId>)> {
+        let Addition { images, told_files, if_known, found_by, admitted } = addition;
         if node.with(move |node| album_here(node, id).map(|album| will_contribute(node, album))).await?? {
             return Ok((self.keep_waiting(node, id, images, told_files).await?, None));
         }
@@ -552,7 +568,8 @@ impl AddedImages {
             let part = part.iter().copied().collect();
             node.with(move |node| adding::note_stored(node, part)).await??;
         }
-        outcome.command = edit.write_if(node, files, Box::new(adding::refuse_if_taken)).await?;
+        outcome.command =
+            edit.with(admitted).write_if(node, files, Box::new(adding::refuse_if_taken)).await?;
         self.command = outcome.command.map(|command| command.hex());
         self.words = counts;
         self.words_left_out.extend(lost);

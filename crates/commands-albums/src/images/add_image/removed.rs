@@ -6,7 +6,9 @@ use node::images::import::UnwantedFiles;
 use node::keep::aside;
 
 use crate::images::add_image::stated::Stated;
+use commands_core::admission::Way;
 use commands_core::changes::removers::Removers;
+use commands_core::entrances::{Agreement, Feed};
 use commands_core::prelude::*;
 
 /// How many files are named in the text.
@@ -26,16 +28,27 @@ pub enum FoundBy {
     /// As `Watcher`. The album notes which visitor of which published link has sent them, and whether they wait for a member.
     Visitor { link: String, browser: String, name: String, is_held: bool, stated: BTreeMap<PathBuf, Stated> },
     /// Nobody has asked for these very files, so nothing in the trash comes back.
-    Watcher,
-    /// As `Watcher`. It has what the sender has stated of each file.
-    Phone(BTreeMap<PathBuf, Stated>),
+    Watcher(Agreement),
+    /// As `Watcher`, for a connection. It has what the sender has stated of each file.
+    Phone { stated: BTreeMap<PathBuf, Stated>, feed: Feed, agreement: Agreement },
 }
 
 impl FoundBy {
+    /// How these files come to the gate. `is_sent` says that a browser has sent them.
+    pub(super) fn way(&self, is_sent: bool, libraries: BTreeSet<PathBuf>) -> Way {
+        match self {
+            FoundBy::User | FoundBy::UserByName | FoundBy::FolderSearch if is_sent => Way::Upload,
+            FoundBy::User | FoundBy::UserByName | FoundBy::FolderSearch => Way::Files { libraries },
+            FoundBy::Guest { .. } | FoundBy::Visitor { .. } => Way::Outsider,
+            FoundBy::Watcher(agreement) => Way::Feed(Feed::Automatic, agreement.clone()),
+            FoundBy::Phone { feed, agreement, .. } => Way::Feed(*feed, agreement.clone()),
+        }
+    }
+
     pub(super) fn origin(&self) -> Origin {
         match self {
             FoundBy::User | FoundBy::UserByName | FoundBy::FolderSearch => Origin::Person,
-            FoundBy::Guest { .. } | FoundBy::Visitor { .. } | FoundBy::Watcher | FoundBy::Phone(_) => {
+            FoundBy::Guest { .. } | FoundBy::Visitor { .. } | FoundBy::Watcher(_) | FoundBy::Phone { .. } => {
                 Origin::Background
             }
         }
@@ -64,7 +77,9 @@ pub(super) async fn unwanted_files(
     let (undos, except) = match found_by {
         FoundBy::User | FoundBy::UserByName => (Undos::Ignore, named_files(node, paths).await?),
         FoundBy::FolderSearch | FoundBy::Guest { .. } => (Undos::Ignore, BTreeSet::new()),
-        FoundBy::Watcher | FoundBy::Phone(_) | FoundBy::Visitor { .. } => (Undos::Count, BTreeSet::new()),
+        FoundBy::Watcher(_) | FoundBy::Phone { .. } | FoundBy::Visitor { .. } => {
+            (Undos::Count, BTreeSet::new())
+        }
     };
     Ok(UnwantedFiles { hashes: node::purge::removed_files(node, album, undos).await?, except })
 }

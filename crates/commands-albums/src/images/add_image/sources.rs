@@ -17,6 +17,8 @@ pub(super) struct Sources {
     /// The files and folders that were named, without the archives.
     named: BTreeSet<PathBuf>,
     files: Vec<PathBuf>,
+    /// The libraries of other programs in which some of these lie.
+    pub(super) libraries: BTreeSet<PathBuf>,
     archive_paths: Vec<PathBuf>,
     archives: Arc<Archives>,
     exclusions: Exclusions,
@@ -66,10 +68,25 @@ impl Sources {
         let surroundings = sent.map_or_else(on_disk, Surroundings::Sent);
         let (named, archives) = (paths.into_iter().collect(), Arc::new(archives));
         let reader = Arc::new(WordsReader::within(Arc::clone(&archives), surroundings));
+        let libraries = files.iter().filter_map(|file| reader.library_of(file)).collect();
         Ok((
-            Sources { named, files, archive_paths: found, archives, exclusions, reader, _folder: folder },
+            Sources {
+                named,
+                files,
+                libraries,
+                archive_paths: found,
+                archives,
+                exclusions,
+                reader,
+                _folder: folder,
+            },
             report,
         ))
+    }
+
+    /// For a file that was imported.
+    pub(super) fn library_of(&self, file: &Path) -> Option<PathBuf> {
+        self.reader.library_of(file)
     }
 
     pub(super) fn file_count(&self) -> usize {

@@ -14,12 +14,15 @@ use node::images::import::{Import, ImportedFile};
 use node::stacks;
 
 use super::AddedImages;
+use super::FoundBy;
+use super::admitting::Admitting;
 use super::sources::Sources;
 use crate::images::adding::{
     AddOutcome, IfKnown, check_image_name, entries_of, note_stored, plan_adding, refuse_if_taken,
     require_right_to_add, stored_files,
 };
 use crate::notes::set_top::notes_to_show;
+use commands_core::arrivals::Admitted;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 
@@ -82,6 +85,9 @@ impl Command for AddVersion {
 
         let (mut outcomes, _words) =
             Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
+        let admitting = Admitting { album: id, found_by: &FoundBy::User, is_sent: false, is_dry_run: false };
+        let admitted = Box::pin(admitting.after_import(node, &sources, &mut outcomes)).await?;
+
         let (mut versions, mut known) = (Vec::new(), Vec::new());
         match outcomes.pop() {
             Some(Ok(ImportedFile::New(file))) => {
@@ -105,7 +111,8 @@ impl Command for AddVersion {
         if versions.is_empty() && known.is_empty() {
             return report.into_result();
         }
-        let (outcome, command) = write(node, id, photo.image.hash, versions, known, self.show).await?;
+        let (outcome, command) =
+            write(node, id, photo.image.hash, versions, known, self.show, admitted).await?;
 
         report.already.extend(outcome.known.into_iter().map(Into::into));
         report.command = command.map(|command| command.hex());
@@ -128,6 +135,7 @@ async fn write(
     versions: Vec<(String, Image)>,
     known: Vec<BlobHash>,
     show: bool,
+    admitted: Admitted,
 ) -> Result<(AddOutcome, Option<CommandId>)> {
     let files = stored_files(versions.iter().map(|(_, image)| image));
     let stored = files.clone();
@@ -143,7 +151,7 @@ async fn write(
         Ok((outcome, id, Wish::draft(facts, Vec::new())))
     };
     let (outcome, edit) = plan_edit(node, Origin::Person, plan).await?;
-    Ok((outcome, edit.write_if(node, files, Box::new(refuse_if_taken)).await?))
+    Ok((outcome, edit.with(admitted).write_if(node, files, Box::new(refuse_if_taken)).await?))
 }
 
 pub(super) fn one_file_only() -> Failure {

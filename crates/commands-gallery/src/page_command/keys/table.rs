@@ -100,7 +100,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     .full_details("unedited replaced lab_notes first_frame_only"),
     reply::<NotedImages>("album field id changed unchanged undated places replacement_seen_by")
         .visitor_details("kept_edits links_of_others"),
-    reply::<CopiedImages>("album to to_id moved id copied already left seen_by")
+    reply::<CopiedImages>("album to to_id moved id copied already left seen_by stripped")
         .visitor_details("stars_left comments_left")
         .full_details("comments_quoted"),
     reply::<StageState>(
@@ -189,7 +189,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     reply::<NewConnection>(
         "id url lasting_url dav user password code fingerprint connection is_renewed strips_places",
     ),
-    reply::<ConnectionList>("connections ended fed_album further"),
+    reply::<ConnectionList>("connections watched_folders ended fed_album further"),
     reply::<TvAddress>("url album reach served until"),
     reply::<TvEntry>("id url machine album album_id label served made until"),
     reply::<GuestLinkEntry>(

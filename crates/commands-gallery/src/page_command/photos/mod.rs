@@ -11,10 +11,12 @@ use super::rule::Work;
 use super::uncovering::by_editor;
 use super::{Runner, keys};
 use commands_core::command::Agreed;
+use commands_core::command::asking::on_behalf_of;
 use commands_core::outsiders::uncovering::{require_consent, uncovered_by_request};
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
 use commands_upkeep::history::undo::Undo;
+use commands_upkeep::purge::restore::RestoreImages;
 
 pub(super) use self::parts::Reach;
 pub use self::report::{ChangedInAlbum, ChangedPhotos};
@@ -80,6 +82,12 @@ impl PhotoChange {
         }
         if let Some(request) = parts.iter().find_map(Part::request) {
             require_consent(&runner.with_consent(request.clone()), uncovered.concat())?;
+        }
+
+        for request in parts.iter().filter_map(Part::request) {
+            if let Some(restore) = request.get::<RestoreImages>().cloned() {
+                on_behalf_of(runner.with_consent(request.clone()), restore.ask_first(runner.node)).await?;
+            }
         }
 
         let node = if parts.len() > 1 { runner.node.for_one_change() } else { runner.node.clone() };

@@ -271,6 +271,7 @@ impl Wish<'_> {
                 let unasked = if has_other_members(self.node, album) { "own" } else { "none" };
                 set("comments", json!(if self.takes_all_comments { "all" } else { unasked }));
             }
+            "restore" => set("is_album_guessed", json!(self.list.len() > 1)),
             "purge" => {
                 set("consent", json!(self.listed.get(&album.id().hex()).cloned().map(Consent::Listed)))
             }

@@ -12,7 +12,6 @@ use super::parts::page_image;
 use crate::page_command::{CarryOut, PageCommand, PageFields, PageSender, Runner};
 use crate::web::whole_trash::WholeTrash;
 use commands_core::command::Agreed;
-use commands_core::outsiders::uncovering::require_consent;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{ALL_ALBUMS, ForPhotos, Meant, Shelf, Shelved};
 use commands_core::selection::image_choice::{
@@ -70,7 +69,6 @@ impl InAllAlbums {
         let (photos, fields) = meant.read(node, move |shelf| typed.into_page_fields(shelf)).await?;
 
         let mut asked = Request::from(self.clone());
-        asked.agreed = agreed.clone();
         let runner = Runner { carry_out, node, progress_sender, agreed: agreed.clone() };
         let change = PageCommand {
             album,
@@ -81,12 +79,13 @@ impl InAllAlbums {
             agreed,
         };
 
-        let result = change.work(&runner).await;
         // After a yes the door has to send this request again, and not the part that has asked.
-        if let Some(question) = result.as_ref().err().and_then(Question::<Request>::of) {
-            require_consent(&asked, question.uncovered.clone())?;
-        }
-        result
+        let ask_for_whole = |failure: Failure| {
+            let Some(question) = Question::<Request>::of(&failure).cloned() else { return failure };
+            asked.agreed = question.confirmed.agreed.clone();
+            Question { confirmed: asked, ..question }.attached_to(failure)
+        };
+        change.work(&runner).await.map_err(ask_for_whole)
     }
 
     fn into_page_fields(self, shelf: &Shelf<'_>) -> Result<(Vec<PageImage>, PageFields)> {

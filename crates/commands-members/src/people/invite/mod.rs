@@ -287,7 +287,7 @@ impl Command for CancelInvite {
         }
         let id = own_code.album;
         // The code has ended in any case. If this fails, the user's other computers take it for open until it expires.
-        let _ = commands_core::entrances::phone_notes::note_sharing(node, id.hex(), Vec::new()).await;
+        let _ = commands_core::entrances::phone_notes::note_sharing(node, id.hex(), Default::default()).await;
 
         let name = node.with(move |node| node.engine.album(&id).map(|album| album.name().to_owned())).await?;
         let into = name.map_or("in".to_owned(), |name| format!("into {name}"));

@@ -6,12 +6,9 @@ use node::health::jobs::{DAY_MS, Job, JobHealth, JobKind};
 use commands_core::entrances::phone_notes::may_be_shared_unasked;
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::entrances::{
-    AlbumAudience, ConnectionKind, DavConnection, Ending, GalleryFolder, Record, folder_of,
+    AlbumAudience, ConnectionKind, DavConnection, Ending, GalleryFolder, NOT_AGREED, Record, folder_of,
 };
 use commands_core::prelude::*;
-
-/// The problem of a batch that was held. It is outdated as soon as the user agrees.
-pub(in crate::phones) const NOT_AGREED: &str = "others could see its album";
 
 /// After so many days without a file, a phone is called silent.
 const SILENT_DAYS: u64 = 7;
@@ -52,7 +49,7 @@ pub(in crate::phones) enum Intake {
 impl Intake {
     fn of(node: &Node, connection: &DavConnection) -> Self {
         match connection.album.as_ref().map(|album| shared_album(node, album, &connection.maker)) {
-            Some(Ok(album)) if !connection.agreement.covers(connection.kind, node, album) => {
+            Some(Ok(album)) if !connection.agreement.covers(connection.kind.feed(), node, album) => {
                 let seems_private = AlbumAudience::of_new_photos(node, album).is_empty();
                 if seems_private && may_be_shared_unasked(node, album) {
                     Intake::Unsure

@@ -54,6 +54,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         let image = |name: &str| vec![RemovedEntry { name: name.into(), hash: HASH.into() }];
         Reply::new(CopiedImages {
             seen_by: Vec::new(),
+            private_comments_left: None,
+            stripped: Vec::new(),
             album: "trip".into(),
             to: album(),
             to_id: album_id(),

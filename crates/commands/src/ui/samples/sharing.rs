@@ -224,6 +224,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             "connections",
             Reply::new(ConnectionList {
                 connections: vec![connection],
+                watched_folders: Vec::new(),
                 ended: vec!["2c26b46b".into()],
                 fed_album: None,
                 further: Default::default(),

@@ -21,6 +21,7 @@ mod name_text;
 mod own_folders;
 mod reading;
 mod side_files;
+mod stripping;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
@@ -54,6 +55,7 @@ pub use own_folders::{
 };
 pub use reading::{GROUP_BYTES, GROUP_FILES, ReadFile, UncheckedFile};
 pub use store::is_left_by_system;
+pub use stripping::StrippedFile;
 
 /// Files on their way into one album.
 pub struct Import {

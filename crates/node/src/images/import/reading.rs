@@ -15,7 +15,7 @@ use super::file_state::{FileState, still_copied};
 use super::film::{Film, read_outline};
 use super::{FailedFile, Import, KnownFile, failed_file, file_failure, hash_of};
 use crate::common::blocking;
-use crate::run::Node;
+use crate::run::{Handle, Node};
 
 /// How many files are read and stored as one group. The disk is synced once for each group, so large groups take less
 /// time.
@@ -106,36 +106,13 @@ impl Import {
 
     fn read_file(&self, path: &Path, state_before: FileState) -> Result<UncheckedFile, ReadError> {
         let name = self.name.clone().map_or_else(|| name_of(path), Ok)?;
-        let limits = self.handle.decoder.limits().codec;
-        let failed = |failure| file_failure(path, failure);
-        let mut film = read_outline(path, self.strip_gps).map_err(failed)?;
-        let mut bytes = match &film {
-            Some((_, outline)) => outline.bytes().to_vec(),
-            None => explain::read_file(path, limits.file_bytes_max).map_err(failed)?,
-        };
-        let (mut stripped, mut unread) = (false, Vec::new());
-        let has_boxes = codec::UndecodedMedia::sniff(&bytes).is_some_and(|kind| !kind.is_stream());
-        if let Some((film, _)) = film.as_mut().filter(|_| self.strip_gps && has_boxes) {
-            unread = film.strip(path).map_err(failed)?;
-            stripped = film.changes.is_some();
-        } else if self.strip_gps {
-            let without_location = codec::strip_location(&bytes, &limits).map_err(|error| ReadError {
-                may_be_copied: matches!(error, CodecError::Damaged { .. }),
-                failed: failed(error.failure()),
-            })?;
-            stripped = without_location.bytes.is_some();
-            bytes = without_location.bytes.unwrap_or(bytes);
-            unread = without_location.unread;
-        }
-        // The members would get what the user has asked to keep from them, and that cannot be taken back.
-        if let Some(part) = unread.first() {
-            let why =
-                format!("its location cannot be removed: calotype cannot check {}", part.escape_debug());
-            let hint = "convert it to JPEG or MP4, or add it with its location: without --strip-gps, and with the setting strip_gps off";
-            return Err(failed(Failure::new(Code::Partial, why, hint)).into());
-        }
+        let content = FileBytes::read(&self.handle, path, self.strip_gps).map_err(|error| ReadError {
+            failed: file_failure(path, error.failure),
+            may_be_copied: error.may_be_copied,
+        })?;
 
-        let content = film.map_or_else(|| Content::Whole(hash_of(&bytes)), |(film, _)| Content::Film(film));
+        let FileBytes { bytes, film, is_stripped: stripped } = content;
+        let content = film.map_or_else(|| Content::Whole(hash_of(&bytes)), Content::Film);
         Ok(UncheckedFile { path: path.into(), name, bytes, content, state_before, stripped })
     }
 
@@ -187,6 +164,62 @@ impl Import {
             None => self.handle.with(find_names).await.ok().flatten().unwrap_or_default(),
             Some(_) => BTreeMap::new(),
         }
+    }
+}
+
+/// What is kept in memory of a file.
+pub(super) struct FileBytes {
+    /// The whole file, or the outline of a film.
+    pub bytes: Vec<u8>,
+    pub film: Option<Film>,
+    /// Whether a location was removed.
+    pub is_stripped: bool,
+}
+
+pub(super) struct BytesError {
+    pub failure: Failure,
+    /// As in [`ReadError`].
+    may_be_copied: bool,
+}
+
+impl From<Failure> for BytesError {
+    fn from(failure: Failure) -> BytesError {
+        BytesError { failure, may_be_copied: false }
+    }
+}
+
+impl FileBytes {
+    /// Blocks.
+    pub(super) fn read(handle: &Handle, path: &Path, strips_place: bool) -> Result<FileBytes, BytesError> {
+        let limits = handle.decoder.limits().codec;
+        let (mut film, mut bytes) = match read_outline(path, strips_place)? {
+            Some((film, outline)) => (Some(film), outline.bytes().to_vec()),
+            None => (None, explain::read_file(path, limits.file_bytes_max)?),
+        };
+
+        let (mut is_stripped, mut unread) = (false, Vec::new());
+        let has_boxes = codec::UndecodedMedia::sniff(&bytes).is_some_and(|kind| !kind.is_stream());
+        if let Some(film) = film.as_mut().filter(|_| strips_place && has_boxes) {
+            unread = film.strip(path)?;
+            is_stripped = film.changes.is_some();
+        } else if strips_place {
+            let without_location = codec::strip_location(&bytes, &limits).map_err(|error| BytesError {
+                may_be_copied: matches!(error, CodecError::Damaged { .. }),
+                failure: error.failure(),
+            })?;
+            is_stripped = without_location.bytes.is_some();
+            bytes = without_location.bytes.unwrap_or(bytes);
+            unread = without_location.unread;
+        }
+
+        // The members would get what the user has asked to keep from them, and that cannot be taken back.
+        if let Some(part) = unread.first() {
+            let why =
+                format!("its location cannot be removed: calotype cannot check {}", part.escape_debug());
+            let hint = "convert it to JPEG or MP4, or add it with its location: without --strip-gps, and with the setting strip_gps off";
+            return Err(Failure::new(Code::Partial, why, hint).into());
+        }
+        Ok(FileBytes { bytes, film, is_stripped })
     }
 }
 

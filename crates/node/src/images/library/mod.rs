@@ -73,7 +73,7 @@ pub struct WordsReader {
     apple_lists: AppleLists,
     google_sidecars: GoogleSidecars,
     album_titles: ByFolder<Option<String>>,
-    checked_for_library: ByFolder<()>,
+    libraries: ByFolder<Option<PathBuf>>,
     found: Mutex<FoundWords>,
 }
 
@@ -191,13 +191,16 @@ impl WordsReader {
         self.album_titles.get_or(folder, || self.album_title(folder))
     }
 
-    /// Looks once for each folder whether it lies in the library of another program.
-    fn warn_of_library(&self, folder: &Path) {
-        self.checked_for_library.get_or(folder, || {
-            if let Some(library) = crate::images::import::library_around(folder) {
-                self.note_unreadable(library, crate::images::import::LIBRARY_WARNING);
-            }
-        });
+    /// The library of another program in which a file lies. For a file that was read, it does not block.
+    pub fn library_of(&self, path: &Path) -> Option<PathBuf> {
+        let origin = self.folders.origin(path);
+        let folder = origin.parent()?;
+
+        self.libraries.get_or(folder, || {
+            let library = crate::images::import::library_around(folder)?;
+            self.note_unreadable(library, crate::images::import::LIBRARY_WARNING);
+            Some(library.to_owned())
+        })
     }
 
     /// Reads the words of a file, and keeps them. It blocks.
@@ -206,7 +209,7 @@ impl WordsReader {
         let Some((folder, name)) = origin.parent().zip(origin.file_name()) else { return Ok(()) };
         let of_export = self.read_export(&origin)?;
         self.google_album(path);
-        self.warn_of_library(folder);
+        self.library_of(path);
         // Opening a pipe would wait for its writer.
         let Some(file) = path.is_file().then(|| File::open(path).ok()).flatten() else { return Ok(()) };
         let embedded = metadata::read_embedded(file);

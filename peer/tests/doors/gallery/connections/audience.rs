@@ -53,7 +53,9 @@ fn another_computer_asks_before_it_shares_the_album_of_a_phone() {
     let (_ups, alice) = (world.trip(&["alice", "bob"]), world.home("alice"));
     alice.ok(&["connect", "phone"]);
     let (laptop, _laptop_up) = laptop_with_camera(&world);
-    assert!(laptop.ok(&["log", "--album", "camera"]).contains("noted that phones add to the album"));
+    assert!(
+        laptop.ok(&["log", "--album", "camera"]).contains("noted that phones or folders add to the album")
+    );
     assert!(!is_held(&alice));
 
     // The phone's computer would hear of none of these in time.
@@ -62,7 +64,10 @@ fn another_computer_asks_before_it_shares_the_album_of_a_phone() {
     for line in ["invite", "add-user bob", "guest-link", "publish web --url http://127.0.0.1:0/"] {
         let words: Vec<&str> = line.split(' ').chain(["--album", "camera"]).collect();
         let unasked = laptop.run(&words, "");
-        assert!(unasked.code == 2 && unasked.err.contains("camera is set up for phones"), "{unasked:?}");
+        assert!(
+            unasked.code == 2 && unasked.err.contains("camera is set up for phones or folders"),
+            "{unasked:?}"
+        );
     }
     assert_eq!(camera_log(&laptop), log);
 
@@ -381,7 +386,10 @@ fn another_computer_also_asks_about_the_successor_of_a_phones_album() {
         members.lines().any(|line| line.starts_with("bob") && line.contains("owner")).then_some(())
     });
     let unasked = laptop.run(&["guest-link", "--album", "camera"], "");
-    assert!(unasked.code == 2 && unasked.err.contains("camera is set up for phones"), "{unasked:?}");
+    assert!(
+        unasked.code == 2 && unasked.err.contains("camera is set up for phones or folders"),
+        "{unasked:?}"
+    );
 }
 
 #[test]

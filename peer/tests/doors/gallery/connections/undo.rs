@@ -24,8 +24,12 @@ fn undo_passes_over_what_a_phone_and_a_watched_folder_have_added() {
     phone.ask(201, "PUT F/sent.bmp", &bmp(2));
     phone.settled(&alice, 1);
     world.image("watched.bmp", 3);
-    let appeared =
-        Appeared { album: Some("camera".into()), paths: vec![world.path("watched.bmp")], strip_gps: false };
+    let appeared = Appeared {
+        album: Some("camera".into()),
+        folder: "watched".into(),
+        paths: vec![world.path("watched.bmp")],
+        strip_gps: false,
+    };
     peer.control().ask(appeared.into()).unwrap();
     let log = alice.ok(&["log", "-a", "camera"]);
 

@@ -13,7 +13,7 @@ use crate::editing::filter::making::NamedImages;
 use crate::editing::filter::report::FilterRemarks;
 use crate::editing::filter::{FailedVersion, FilteredImages, KnownVersion};
 use commands_albums::images::adding::{
-    IfKnown, entries_of, note_stored, read_stacks, start_adding_and_removing, stored_files,
+    IfKnown, admit_made_images, entries_of, note_stored, read_stacks, start_adding_and_removing, stored_files,
 };
 use commands_albums::images::replaced_edits::{self, choices_in};
 use commands_albums::notes::in_sight::InSight;
@@ -36,6 +36,7 @@ pub(super) async fn add(
     let has_own_name = editing.new_name.is_some();
     let in_sight = editing.in_sight.clone();
     let stacks = read_stacks(node, id).await?;
+    let admitted = admit_made_images(node, id, &pictures).await?;
     let jobs: BTreeMap<BlobHash, Job> = jobs.into_iter().map(|job| (job.source.hash, job)).collect();
 
     let start_adding = move |node: &mut Node| {
@@ -103,7 +104,7 @@ pub(super) async fn add(
         let (notes, replaced) = ([entries, notes].concat(), [replaced, earlier_entries].concat());
 
         let (outcome, durable) =
-            start_adding_and_removing(node, id, images, IfKnown::LeaveOut, notes, replaced)?;
+            start_adding_and_removing(node, id, images, IfKnown::LeaveOut, notes, replaced, &admitted)?;
         Ok::<_, Failure>((report, remarks, outcome, durable))
     };
     let (mut report, remarks, outcome, durable) = node.with(start_adding).await??;

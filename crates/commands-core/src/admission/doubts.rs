@@ -1,0 +1,85 @@
+//! Asks the user about what the gate may neither let in nor keep out by itself.
+
+use crdt::story::GoneView;
+
+use crate::command::asking::require_yes_to;
+use crate::entrances::{Feed, upload_audience_text};
+use crate::prelude::*;
+use crate::reveals::Doubt;
+use crate::selection::all_albums::library;
+
+/// Most doubts that a question names.
+const NAMED_MAX: usize = 5;
+
+/// Fails with a question, unless the running request carries a yes to just these doubts about this album.
+pub(super) async fn require_yes(node: &Handle, id: AlbumId, doubts: Vec<Doubt>) -> Result<()> {
+    if doubts.is_empty() {
+        return Ok(());
+    }
+
+    let describe_album = move |node: &mut Node| {
+        let album = album_here(node, id)?;
+        let viewers = upload_audience_text(Feed::ByHand, node, album);
+        Ok::<_, Failure>((shorten(album.name(), IMAGE_NAME_COLUMNS), viewers))
+    };
+    let (album, viewers) = node.with(describe_album).await??;
+
+    let mut text: String = doubts.iter().take(NAMED_MAX).map(|doubt| line_of(doubt, &album)).collect();
+    if doubts.len() > NAMED_MAX {
+        text += &format!("the same goes for {} more\n", doubts.len() - NAMED_MAX);
+    }
+    text += &format!("{album} is seen by {}\n", viewers.as_deref().unwrap_or("whoever has a link to it"));
+
+    require_yes_to(&(id, &doubts), text, "Share it?", &doubts)
+}
+
+fn line_of(doubt: &Doubt, target: &str) -> String {
+    let cut = |name: &str| shorten(name, IMAGE_NAME_COLUMNS);
+    match doubt {
+        Doubt::Library { folder } => {
+            let folder = shorten(folder, REASON_COLUMNS);
+            format!("{target} would also get the photos that are hidden or deleted in the library {folder}\n")
+        }
+        Doubt::Covered { photo, album } => {
+            format!("{target} would show the part of {} that the album {} hides\n", cut(photo), cut(album))
+        }
+        Doubt::Place { photo } => {
+            format!("{target} would get {} as it is, which may tell where it was taken\n", cut(photo))
+        }
+        Doubt::RemovedApart { photo, album } => format!(
+            "{} would return to {target}, and not to {}, from which another command has removed it\n",
+            cut(photo),
+            cut(album)
+        ),
+    }
+}
+
+/// Names the files that another command has removed from another album. Which removal the user made last cannot be known, since
+/// clocks err, and removals arrive in any order.
+pub(super) fn about_removals(node: &Snapshot, id: AlbumId, files: &BTreeSet<BlobHash>) -> Result<Vec<Doubt>> {
+    let removed_from = |album: &Album| {
+        let mut removed = album.gone();
+        removed.retain(|view| files.contains(&view.image.hash));
+        removed
+    };
+    // The commands by which several albums have lost a photo at one go are one change.
+    let change_of = |album: &Album, view: &GoneView| {
+        let command = album.command_of(&view.removal).unwrap_or(view.removal);
+        Some((view.image.hash, node.change_of(album.id(), command)?.hex()))
+    };
+
+    let target = album_here(node, id)?;
+    let own_changes: BTreeSet<_> =
+        removed_from(target).iter().filter_map(|view| change_of(target, view)).collect();
+
+    let mut doubts = BTreeMap::new();
+    for album in library(node).filter(|album| album.id() != id) {
+        for view in removed_from(album) {
+            if change_of(album, &view).is_none_or(|change| !own_changes.contains(&change)) {
+                let doubt = Doubt::RemovedApart { photo: view.image.name, album: album.name().to_owned() };
+                doubts.insert(view.image.hash, doubt);
+            }
+        }
+    }
+    Ok(doubts.into_values().collect())
+}
