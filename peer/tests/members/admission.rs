@@ -55,7 +55,7 @@ fn with_strip_gps_a_copy_reaches_the_members_without_its_place_and_with_all_else
     alice.ok(&["set-place", "scan.jpg", "--to", "48.1374,11.5755"]);
     alice.ok(&["filter", "rome.jpg", "invert", "--show", "--as", "dark.jpg"]);
     alice.ok(&["caption", "rome.jpg", "At the arena"]);
-    alice.ok(&["tag", "rome.jpg", "ruins"]);
+    alice.ok(&["tag", "ruins", "rome.jpg"]);
     alice.ok(&["rate-image", "rome.jpg", "4"]);
     alice.ok(&["export", "before", "--no-stacks"]);
     assert_eq!(positions_in(&world, "before").lines().filter(|name| !name.ends_with(".xmp")).count(), 3);
@@ -85,6 +85,10 @@ fn with_strip_gps_a_copy_reaches_the_members_without_its_place_and_with_all_else
     alice.ok(&["create-album", "archive"]);
     let kept = alice.json(&["copy-image", "*", "--album", "mine", "--to", "archive"]);
     assert_eq!(kept["stripped"], Value::Null);
+    assert!(
+        asked(&alice, &["add-user", "bob"])
+            .contains("would get the location of rome.jpg, scan.jpg and walk.mov")
+    );
 }
 
 #[test]
@@ -181,8 +185,10 @@ fn a_restore_in_all_albums_asks_before_it_guesses_a_shared_one() {
     assert_eq!(names_in(&alice, "trip"), [""; 0]);
 
     let mut person = crate::world::terminal::Person::sit(&world, "alice");
-    person.does("/restore a.bmp --all-albums", "Share it?");
-    person.types("yes\n");
+    person.until("the prompt", |screen| screen.has("alice@mine"));
+    person.types("/restore a.bmp --all-albums\r");
+    person.until("the question", |screen| screen.has("Share it? Type yes:"));
+    person.types("yes\r");
     wait_for_names(&alice, "trip", &["a.bmp"]);
     assert_eq!(names_in(&alice, "mine"), [""; 0]);
 }

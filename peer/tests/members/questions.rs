@@ -10,7 +10,7 @@ const FLOWS: [(&str, &str, &str); 20] = [
     ("add-image a.bmp b.bmp c.bmp", "", ""),
     ("add-image card --exclude *.CR3", "", ""),
     ("add-image d.bmp --strip-gps; undo", "", ""),
-    ("caption a.bmp Arrival; tag a.bmp sea; rate-image a.bmp 5; comment a.bmp Lovely", "", ""),
+    ("caption a.bmp Arrival; tag sea a.bmp; rate-image a.bmp 5; comment a.bmp Lovely", "", ""),
     ("turn a.bmp 90; set-date a.bmp --to 2024-07-14; rename-image a.bmp first.bmp", "", ""),
     ("filter b.bmp sepia --show; undo", "", ""),
     ("filter b.bmp straighten:2 --show; undo", "", "this would show what"),

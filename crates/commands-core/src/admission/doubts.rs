@@ -9,7 +9,7 @@ use crate::reveals::Doubt;
 use crate::selection::all_albums::library;
 
 /// Most doubts that a question names.
-const NAMED_MAX: usize = 5;
+pub(super) const NAMED_MAX: usize = 5;
 
 /// Fails with a question, unless the running request carries a yes to just these doubts about this album.
 pub(super) async fn require_yes(node: &Handle, id: AlbumId, doubts: Vec<Doubt>) -> Result<()> {

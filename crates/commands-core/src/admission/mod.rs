@@ -18,7 +18,7 @@ mod rule;
 
 use node::vaults::open_seats;
 
-pub use self::places::Twin;
+pub use self::places::{Twin, require_yes_to_places};
 pub use self::rule::Way;
 use self::rule::{Remedy, Terms, Viewers};
 use crate::arrivals::{Admitted, Arrival};

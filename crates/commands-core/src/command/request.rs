@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Access, Command, Consent, Form, Reply, ReplyType, Result, TypedFile};
 use crate::arguments::context::Layout;
-use crate::reveals::Revealed;
+use crate::reveals::{Revealed, SharedAlbum};
 use crate::selection::all_albums::ForPhotos;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
@@ -77,6 +77,14 @@ impl Request {
     pub fn get_mut<C: Command>(&mut self) -> Option<&mut C> {
         let command: &mut dyn Any = &mut *self.command;
         command.downcast_mut()
+    }
+
+    /// The album to which the request would admit members. The inner `None` is the current album.
+    pub fn album_for_new_members(&self) -> Option<Option<String>> {
+        match self.revealed() {
+            Revealed::Album(SharedAlbum::Named(album)) => Some(album),
+            _ => None,
+        }
     }
 
     /// The request with a yes to all that the node could ask about it.

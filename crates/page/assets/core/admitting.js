@@ -16,12 +16,12 @@ function sentenceOf({ kind, photo: name, album }) {
 }
 
 /**
- * Resolves to whether the user agrees that others get these photos. A page brings only photos from the trash to this question.
+ * Resolves to whether the user agrees that others get these photos. A page cannot add a library, so it gets no question about one.
  * @param {Doubt[]} doubts
  * @returns {Promise<boolean>}
  */
 export function confirmAdmitting(doubts) {
   const sentences = doubts.slice(0, NAMED_MAX).map(sentenceOf);
   if (doubts.length > NAMED_MAX) sentences.push("…");
-  return confirm({ title: t("Share it again?"), text: sentences.join(" "), yes: t("Share anyway"), danger: true });
+  return confirm({ title: t("Share these photos?"), text: sentences.join(" "), yes: t("Share anyway"), danger: true });
 }

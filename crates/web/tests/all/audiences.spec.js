@@ -339,6 +339,30 @@ test("a photo that was removed from two albums together is one photo in the tras
   for (const album of [camera, family]) expect(await album.hashes()).toHaveProperty(["a.jpg"]);
 });
 
+test("the trash asks before it returns a photo to a shared album in place of another", async ({ library: { user, camera, family }, page, open }) => {
+  await camera.run(user, "remove-image", "a.jpg");
+  // The times of removals are in seconds.
+  const second = Math.floor(Date.now() / 1000);
+  await expect.poll(() => Math.floor(Date.now() / 1000)).toBeGreaterThan(second);
+  await family.run(user, "remove-image", "a.jpg");
+
+  await open(user, "#/trash");
+  await page.getByRole("checkbox", { name: /^a\.jpg/ }).check();
+  await press(page, "Restore");
+  const question = page.getByRole("dialog", { name: "Share these photos?" });
+  await expect(question).toContainText("a.jpg would return to a shared album, and not to Camera.");
+  await shot(page, "audiences-restore-question");
+  await question.getByRole("button", { name: "Cancel" }).click();
+  await expect(page.getByText("Nothing was shared.")).toBeVisible();
+  expect(await family.hashes()).not.toHaveProperty(["a.jpg"]);
+
+  await page.getByRole("checkbox", { name: /^a\.jpg/ }).check();
+  await press(page, "Restore");
+  await question.getByRole("button", { name: "Share anyway" }).click();
+  await expect(page.getByText("Restored 1 photo")).toBeVisible();
+  expect(await family.hashes()).toHaveProperty(["a.jpg"]);
+});
+
 test("after a crop the page names the album that still shows the rest, and one tap crops it there", async ({ library, bob, page, open }) => {
   const { user, camera, family } = library;
   const shownIn = async (album, member) => (await album.run(member, "get-images", "--name", "a.jpg")).images[0].stack?.shows?.hash;
