@@ -126,6 +126,8 @@ impl Publication {
         let me = node.user().map(|me| node.name_of(&me));
         let links = AlbumAudience::of(node, album).links;
         let of_others = links.into_iter().filter(|link| Some(&link.by) != me.as_ref());
+        let of_others =
+            of_others.filter(|link| !node::account::program_versions::keeps_boxes(node, &link.by));
         of_others.map(|link| MembersLink { link: link.short_text(), by: link.by }).collect()
     }
 

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 
 use crdt::id::PublicKey;
+use crdt::keys::Certificate;
 
 use crate::run::{Node, Snapshot};
 
@@ -52,6 +53,18 @@ pub(crate) fn passes_on_member_ops(node: &Snapshot, device: &PublicKey) -> bool 
 /// Whether a device is known to ask before it shares an album that phones add to. 0.1.3 was the last release that did not.
 pub fn asks_about_phones(node: &Snapshot, device: &PublicKey) -> bool {
     of_device(node, device).is_some_and(|version| !version.starts_with("0.1."))
+}
+
+/// Whether all computers of the user with this name are known to keep what a box hides from outsiders, as releases do since 0.2.0.
+pub fn keeps_boxes(node: &Snapshot, name: &str) -> bool {
+    let is_in_use = |it: &&Certificate| {
+        node.name_of(&it.user()) == name && !node.is_device_revoked(&it.user(), &it.device)
+    };
+    let certificates = node.known_devices.values().map(|known| &known.certificate);
+    let mut versions = certificates.filter(is_in_use).map(|it| of_device(node, &it.device)).peekable();
+
+    versions.peek().is_some()
+        && versions.all(|version| version.is_some_and(|version| !version.starts_with("0.1.")))
 }
 
 /// The versions of the devices that have been linked with this one. Blocks, so call it off the loop.

@@ -222,5 +222,5 @@ fn a_crop_that_has_lost_withholds_its_photo_until_somebody_chooses() {
 
     world.sync(&both);
     let hidden = run(&bob, "filter a.bmp hide:0,0,3,2 --show");
-    assert!(hidden["links_of_others"][0]["link"].as_str().unwrap().starts_with("alice's link"), "{hidden}");
+    assert_eq!(hidden["links_of_others"], json!([]), "Alice's program keeps boxes from outsiders");
 }
