@@ -44,6 +44,8 @@ CROP, CROP_BOX = "crop:8,8,48,32", (8, 8, 56, 40)
 DPI = 600
 # The names of the edited photos, and of their finished files.
 EDITED = {"camera.jpg": "camera.jpg", "bare.jpg": "bare.jpg", "scan.png": "scan.png", "film.tif": "film.png", "deep.png": "deep.png"}
+# CROP in the pixels of each of them, once it is turned by 90 degrees. Only camera.jpg stands upright before that.
+TURNED_CROPS = {name: "crop:56,8,32,48" if name == "camera.jpg" else "crop:24,8,32,48" for name in EDITED}
 MEDIA = Path(__file__).resolve().parents[2] / "crates/codec/tests/media"
 # The date and the place that the files state, and those that a member sets.
 SCANNED, SYDNEY = "2024:01:01 10:00:00", (-33.8568, 151.2153)
@@ -160,7 +162,7 @@ def check_outsiders(alice: Machine, finished: dict[str, bytes]) -> None:
 
 def check_loose_files(alice: Machine, originals: dict[str, bytes]) -> None:
     for name in EDITED:
-        separate = alice("filter", name, CROP, "--separate", "--as", f"own-{name}")["image"]["name"]
+        separate = alice("filter", name, TURNED_CROPS[name], "--separate", "--as", f"own-{name}")["image"]["name"]
         alice("save", separate, separate, "--original")
 
         applied = ["applied.png"] if name == "deep.png" else ["applied.png", "applied.jpg", "applied.webp"]
@@ -486,7 +488,8 @@ def main() -> None:
             alice("add-image", "photos")
             alice("turn", *EDITED, "turned*", "90")
             alice("tag", "edited", *EDITED)
-            alice("filter", *EDITED, CROP, "--show")
+            for name, crop in TURNED_CROPS.items():
+                alice("filter", name, crop, "--show")
 
             # The stored versions have the previews, or the checks below would show nothing.
             alice("export", "stored", "--filter", "any")

@@ -147,7 +147,8 @@ async fn run_door_task(
             drawing::show(request, width, control, ui, stop).await?
         }
         DoorTask::Preview { request, out, width, beside } => {
-            let output = PreviewOptions { out, width, beside };
+            let typed_recipe = request.get::<Picture>().and_then(|picture| picture.recipe.clone());
+            let output = PreviewOptions { out, width, beside, typed_recipe };
             let (reply, drawing) = drawing::preview(request, output, control, ui, stop).await?;
             let reply = if ui.json { reply } else { with_image_names_in_reply(reply, control).await };
             show_result(reply, drawing.as_deref(), ui)?;

@@ -35,6 +35,8 @@ pub(crate) struct PreviewOptions {
     pub width: Option<u16>,
     /// Whether to draw the source beside the result.
     pub beside: bool,
+    /// The recipe as it was typed, for the hints.
+    pub typed_recipe: Option<String>,
 }
 
 /// Filters a picture, and draws or writes the result. Errors: the bytes cannot be decoded; the recipe does not fit them; the file
@@ -84,6 +86,7 @@ fn filter_for_preview(
         album: shown.album.clone(),
         source: shown.image.name.clone(),
         recipe: recipe.to_string(),
+        typed_recipe: options.typed_recipe.clone().filter(|_| shown.image.turn != 0),
         width: raster.width,
         height: raster.height,
         // The node gives the image's small preview where that is enough for a drawing.

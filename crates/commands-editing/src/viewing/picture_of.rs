@@ -61,7 +61,7 @@ impl Command for PictureOf {
                 return Ok((name, turn, view, None));
             };
 
-            let steps = recipe_for(album, &view.image, &steps)?;
+            let steps = recipe_for(album, &view.image, &steps, Wording::Editor)?;
             let steps = upright(album, &view.image.hash, &steps, Wording::Editor)?;
             let (source, recipe) =
                 preview_of_edit(node, album, view, (&tried.recipe, steps), tried.own_boxes)?;

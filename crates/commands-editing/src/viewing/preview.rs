@@ -72,6 +72,9 @@ pub struct PreviewReport {
     pub album: String,
     pub source: String,
     pub recipe: String,
+    /// What was typed, if the photo is turned. `recipe` then counts the pixels of the file, and would mean others in a typed line.
+    #[serde(skip)]
+    pub typed_recipe: Option<String>,
     pub width: u32,
     pub height: u32,
     /// Whether the image's small preview was filtered, and not the image itself.
@@ -101,7 +104,8 @@ impl Show for PreviewReport {
         };
 
         let size = PhotoSize::new(self.width, self.height);
-        let hint = offer_stronger(&self.recipe, size, "\0/preview", &[self.source.as_str()], &[]);
+        let to_type = self.typed_recipe.as_ref().unwrap_or(&self.recipe);
+        let hint = offer_stronger(to_type, size, "\0/preview", &[self.source.as_str()], &[]);
         let mut notes = damage_note(&self.source, self.damaged.as_deref());
         notes.extend(hint.map(|hint| format!("{hint}\n")));
         notes.extend(self.nobody.line());
@@ -115,7 +119,7 @@ impl Show for PreviewReport {
             // `/filter` takes no name that begins with `-`, not even after `--`.
             next: (self.path.is_none() && !self.source.starts_with('-')).then(|| {
                 // Whole, as they are meant to be typed.
-                let (source, recipe) = (quote_if_needed(&self.source), quote_if_needed(&self.recipe));
+                let (source, recipe) = (quote_if_needed(&self.source), quote_if_needed(to_type));
                 format!("\0/filter {source} {recipe} adds it to the album")
             }),
         }

@@ -158,7 +158,8 @@ impl Command for Picture {
 
             let turn_of = |view: &ImageView| album.turn(&view.image.hash);
             let turns = (turn_of(&view), second_image.as_ref().map_or(0, turn_of));
-            let steps = recipe.map(|recipe| recipe_for(album, &view.image, &recipe)).transpose()?;
+            let steps =
+                recipe.map(|recipe| recipe_for(album, &view.image, &recipe, Wording::Typed)).transpose()?;
             let recipe = steps.map(|steps| version_recipe(node, album, &view.image, &steps, Wording::Typed));
             let recipe = recipe.transpose()?.map(|recipe| recipe.to_string());
             Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns, recipe))

@@ -9,6 +9,7 @@ use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
 use commands_editing::editing::versions::read_open_recipe;
 use commands_editing::editing::versions::sizing::recipe_for;
+use commands_editing::editing::versions::upright::Wording;
 
 /// Only the editor's whole recipe for one image can uncover something. Added steps never do.
 pub(super) async fn by_editor(
@@ -44,7 +45,8 @@ pub(super) async fn by_editor(
     };
     let judge = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref()).ok()?;
-        let steps = recipe_for(album, &album.images_of_blob(&source).pop()?.image, &recipe).ok()?;
+        let steps =
+            recipe_for(album, &album.images_of_blob(&source).pop()?.image, &recipe, Wording::Editor).ok()?;
         let stacks = stacks::current(node, album);
         let edits = Edits::of(album);
 

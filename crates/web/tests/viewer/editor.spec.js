@@ -339,7 +339,7 @@ test("a known face is hidden by one click, and boxes stay where they are when co
 test("the editor hides the rotations around a background, and asks before a crop is taken away @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
   await album.run(alice, "turn", "quarters.png", "90");
-  await album.run(alice, "filter", "quarters.png", "crop:0,0,300,200+background:white", "--show");
+  await album.run(alice, "filter", "quarters.png", "crop:600,0,200,300+background:white", "--show");
   const { editor, recipe, button } = await edit({ page, open }, album, "quarters.png");
   await expect(recipe).toHaveValue("crop:0,0,300,200+background:white");
 

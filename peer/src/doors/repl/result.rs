@@ -25,7 +25,7 @@ pub(crate) async fn draw_winner(
     let Some(name) = stage.image else { return Ok(None) };
     let shown: ShownImage = control.get(Picture { album, name, ..Picture::default() }).await?;
     let recipe = load_recipe(recipe, &shown.album, &Decoder::own(), |file| control.get(file)).await?;
-    let options = PreviewOptions { out: None, width: Some(COLUMNS), beside: false };
+    let options = PreviewOptions { out: None, width: Some(COLUMNS), beside: false, typed_recipe: None };
     // Nobody has asked for this drawing, so show no progress.
     let quiet_ui = Ui { json: false, has_person: false, ..ui };
     let (_, drawing) = preview::preview(shown, recipe, options, quiet_ui, CancellationToken::new()).await?;

@@ -17,7 +17,8 @@ use crate::readers::are_installed;
 use crate::world::terminal::Person;
 use crate::world::{Home, World, wait_for};
 
-const EDIT: &str = "hide:16,12,32,28+crop:0,0,64,48";
+/// In the pixels of the turned photo. In those of its file, which the editor counts, that is `hide:16,12,32,28+crop:0,0,64,48`.
+const EDIT: &str = "hide:24,16,28,32+crop:16,0,48,64";
 
 /// What is expected of a typed line, and the line. `works` and `fails` tell the exit code. `asks` gets a no at a terminal, and no answer in a script.
 /// `edit.png` is the edit that the album shows of `kid.png`, and `whole.png` is a version of it without the cuts.

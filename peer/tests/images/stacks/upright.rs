@@ -71,7 +71,7 @@ fn steps_that_depend_on_which_way_is_up_follow_the_turn() {
 
     for (typed, stored) in [
         ("rotate:90+background:black+rotate:270", "rotate:90+background:black+rotate:270"),
-        ("flip:h+crop:1,1,9,9", "flip:h+crop:1,1,9,9"),
+        ("flip:h+crop:1,1,9,9", "rotate:90+flip:h+rotate:270+crop:1,46,9,9"),
         ("invert+resize:30", "invert+resize:30"),
         ("background:pink --show", "rotate:90+background:pink+rotate:270"),
     ] {
@@ -86,17 +86,64 @@ fn steps_that_depend_on_which_way_is_up_follow_the_turn() {
 }
 
 #[test]
+fn typed_positions_count_the_pixels_that_are_shown() {
+    let world = World::new();
+    let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
+    add_pictures(&world, &home);
+    let upright = seen(&world, &home, "up.png", "rotate:0");
+
+    for turn in [90, 180, 270] {
+        let name = format!("by-{turn}.png");
+        write(&world, &name, &upright, &format!("rotate:{}+invert", 360 - turn));
+        run(&home, &format!("add-image {name}"));
+        run(&home, &format!("turn {name} {turn}"));
+
+        for recipe in [
+            "hide:3,5,20,10", "hide:50,60,99,99", "crop:2,7,30,41+hide:1,2,3,4", "crop:11x21",
+            "flip:h+crop:1,1,9,12", "rotate:90+hide:1,2,60,4",
+        ] {
+            let expected = seen(&world, &home, "up.png", &format!("invert+{recipe}"));
+            assert!(seen(&world, &home, &name, recipe) == expected, "the preview of {recipe} on {name}");
+        }
+
+        // Interpolation rounds differently in a picture that lies on its side.
+        let unskew = "unskew:9,5,50,2,54,40,3,33";
+        let both =
+            [seen(&world, &home, &name, unskew), seen(&world, &home, "up.png", &format!("invert+{unskew}"))];
+        let [Samples::U8(one), Samples::U8(other)] = both.map(|raster| raster.samples) else {
+            panic!("16 bits")
+        };
+        assert!(
+            one.len() == other.len() && one.iter().zip(other).all(|(one, other)| one.abs_diff(other) < 8)
+        );
+
+        // The second box counts the pixels of the cropped picture.
+        run(&home, &format!("filter {name} crop:2,7,30,41 --show"));
+        run(&home, &format!("filter {name} hide:1,2,9,4 --as covered-{turn}.png"));
+        let expected = seen(&world, &home, "up.png", "invert+crop:2,7,30,41+hide:1,2,9,4");
+        assert!(seen(&world, &home, &format!("covered-{turn}.png"), "rotate:0") == expected, "{name}");
+    }
+
+    // The file is wide enough for this box, but the picture that is shown is not.
+    let outside = home.run(&["filter", "side.png", "hide:60,0,2,2"], "");
+    assert!(outside.code != 0 && outside.err.contains("56"), "{outside:?}");
+
+    let preview = home.run(&["preview", "side.png", "crop:1,2,30,40", "--width", "10"], "");
+    assert!(preview.err.contains("filter side.png crop:1,2,30,40 "), "{preview:?}");
+}
+
+#[test]
 fn the_stage_votes_on_the_upright_recipe_and_keeps_it() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));
     add_pictures(&world, &home);
 
     run(&home, "stage open side.png");
-    run(&home, "stage propose sepia flip:h+background:sea.png --time 10m");
-    run(&home, "stage vote flip:h+background:sea.png");
+    run(&home, "stage propose sepia flip:h+background:sea.png+crop:1,2,30,40 --time 10m");
+    run(&home, "stage vote flip:h+background:sea.png+crop:1,2,30,40");
     wait_for("the winner", || run(&home, "stage")["style"].is_string().then_some(()));
     run(&home, "stage keep --as kept.png");
 
-    let expected = seen(&world, &home, "up.png", "flip:h+background:sea.png");
+    let expected = seen(&world, &home, "up.png", "flip:h+background:sea.png+crop:1,2,30,40");
     assert!(seen(&world, &home, "kept.png", "rotate:0") == expected);
 }

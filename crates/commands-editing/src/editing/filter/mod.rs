@@ -297,7 +297,7 @@ impl Filter {
         };
         let mut hint = None;
         if !names_algorithm(&text) {
-            let size = read_size(node, id, &name).await?;
+            let size = read_size(node, id, &name, wording).await?;
             let flags = Vec::from_iter(lab.map(|lab| flag_with_value("lab", lab)));
             hint = offer_stronger(&text, size, "\0/filter", &[name.as_str()], &flags);
             text = vocabulary::complete(&text, size);

@@ -42,9 +42,9 @@ impl Wanted {
             .map_err(|failure| if has_lab { ask_for_text(failure, text) } else { failure })
     }
 
-    fn order_for(&self, album: &Album, image: &Image) -> Result<Order> {
+    fn order_for(&self, album: &Album, image: &Image, wording: Wording) -> Result<Order> {
         match self {
-            Wanted::Filters(recipe) => recipe_for(album, image, recipe).map(Order::Filters),
+            Wanted::Filters(recipe) => recipe_for(album, image, recipe, wording).map(Order::Filters),
             Wanted::Algorithm(call) => Ok(Order::Algorithm(call.clone())),
         }
     }
@@ -79,16 +79,18 @@ pub(super) fn plan(
         Wanted::Algorithm(call) => (call.to_string(), None),
         Wanted::Filters(recipe) => {
             let images = || selected.iter().map(|view| &view.image);
-            let hint =
-                advise_stronger(&recipe.to_string(), images().map(|image| size_of_photo(album, image)));
-            (text_for_report(album, images(), recipe), hint)
+            let hint = advise_stronger(
+                &recipe.to_string(),
+                images().map(|image| size_of_photo(album, image, wording)),
+            );
+            (text_for_report(album, images(), recipe, wording), hint)
         }
     };
     let mut report = FilteredImages { album: name, recipe, total, ..FilteredImages::default() };
     let mut hashes = BTreeSet::new();
     let mut batches: BTreeMap<String, Batch> = BTreeMap::new();
     for view in selected {
-        let order = wanted.order_for(album, &view.image);
+        let order = wanted.order_for(album, &view.image, wording);
         let own_order = match order.and_then(|order| order.fitted(node, album, &view.image, wording)) {
             Ok(own_order) => own_order,
             Err(failure) => {

@@ -210,7 +210,8 @@ impl Command for Stage {
             StageAct::Ask => act_on_stage(node, id, stage::MemberAct::Ask {}).await?,
             StageAct::Propose { recipes: typed_recipes, vote_ms, lab: None } => {
                 let no_lab = None;
-                let (texts, hint) = Box::pin(fit_proposals(node, id, &typed_recipes, no_lab)).await?;
+                let (texts, hint) =
+                    Box::pin(fit_proposals(node, id, &typed_recipes, no_lab, wording)).await?;
                 remarks.hint = hint.filter(|_| wording == Wording::Typed);
 
                 let mut recipes = Vec::new();
@@ -222,7 +223,7 @@ impl Command for Stage {
             }
             StageAct::Propose { recipes: typed_recipes, vote_ms, lab: Some(lab) } => {
                 let (typed_recipes, hint) =
-                    Box::pin(fit_proposals(node, id, &typed_recipes, Some(lab.as_str()))).await?;
+                    Box::pin(fit_proposals(node, id, &typed_recipes, Some(lab.as_str()), wording)).await?;
                 remarks.hint = hint;
 
                 // Generating may take longer than the minute for proposing, so the turn is taken afterwards.

@@ -4,8 +4,10 @@ use filters::vocabulary::{self, EXAMPLE_SIDE, Lengths, PhotoSize};
 use lab_client::AlgorithmCall;
 
 use super::next_vote::image_of_vote;
+use super::upright_proposals;
 use crate::editing::lab::{names_algorithm, spell_for_lab};
 use crate::editing::versions::sizing::{offer_stronger, size_of_photo};
+use crate::editing::versions::upright::Wording;
 use commands_core::arguments::recipe_words::open_form;
 use commands_core::prelude::*;
 
@@ -18,8 +20,9 @@ pub(super) async fn fit_proposals(
     id: AlbumId,
     typed_recipes: &[String],
     lab_url: Option<&str>,
+    wording: Wording,
 ) -> Result<(Vec<String>, Option<String>)> {
-    let size = size_on_stage(node, id).await?;
+    let size = size_on_stage(node, id, wording).await?;
     let mut recipes = Vec::new();
     let mut hint = None;
 
@@ -49,17 +52,20 @@ pub(super) async fn fit_vote(node: &Handle, id: AlbumId, typed: &str) -> Result<
     let proposed: Vec<String> = node.with(read_proposed).await?;
 
     let Ok(wording) = vocabulary::read(&[typed]) else { return Ok(typed.to_owned()) };
-    let size = size_on_stage(node, id).await?;
+    let size = size_on_stage(node, id, Wording::Typed).await?;
     let (fixed, growing) = (wording.text(Lengths::Fixed), wording.text(Lengths::Growing));
 
     let as_typed = vocabulary::complete(&fixed, size);
-    let is_proposed = |text: &&String| {
-        text.parse::<filters::Recipe>().is_ok_and(|recipe| proposed.contains(&recipe.to_string()))
-    };
     let readings =
         [as_typed.clone(), vocabulary::complete(&growing, size), vocabulary::complete(&fixed, SMALL_PHOTO)];
-    if let Some(reading) = readings.iter().find(is_proposed) {
-        return Ok(reading.clone());
+    for reading in readings {
+        // Proposals count the pixels of the file.
+        let Ok(in_file) = upright_proposals(node, id, vec![reading.clone()], Wording::Typed).await else {
+            continue;
+        };
+        if in_file.iter().any(|recipe| proposed.contains(recipe)) {
+            return Ok(reading);
+        }
     }
 
     let is_algorithm = AlgorithmCall::parse(typed).is_ok_and(|call| proposed.contains(&call.to_string()));
@@ -67,9 +73,10 @@ pub(super) async fn fit_vote(node: &Handle, id: AlbumId, typed: &str) -> Result<
 }
 
 /// If the stage is empty, the act fails later with that reason.
-async fn size_on_stage(node: &Handle, id: AlbumId) -> Result<PhotoSize> {
+async fn size_on_stage(node: &Handle, id: AlbumId, wording: Wording) -> Result<PhotoSize> {
     let Ok(view) = image_of_vote(node, id).await else { return Ok(SMALL_PHOTO) };
 
-    let find_size = move |node: &mut Node| Some(size_of_photo(album_here(node, id).ok()?, &view.image));
+    let find_size =
+        move |node: &mut Node| Some(size_of_photo(album_here(node, id).ok()?, &view.image, wording));
     Ok(node.with(find_size).await?.unwrap_or(SMALL_PHOTO))
 }

@@ -32,6 +32,7 @@ fn previewed() -> PreviewReport {
         album: "trip".into(),
         source: HOSTILE_TEXT.into(),
         recipe: "grayscale+blur:2".into(),
+        typed_recipe: None,
         width: 768,
         height: 512,
         small: false,

@@ -89,7 +89,12 @@ impl<'a> Planner<'a> {
             }
         }
 
-        report.recipe = text_for_report(self.album, bases.iter().map(|base| &base.image), &self.wish.steps);
+        report.recipe = text_for_report(
+            self.album,
+            bases.iter().map(|base| &base.image),
+            &self.wish.steps,
+            self.wish.wording,
+        );
         let hint = jobs
             .first()
             .filter(|_| self.wish.wording == Wording::Typed)
@@ -99,7 +104,7 @@ impl<'a> Planner<'a> {
 
     fn hint(&self, first_job: &Job, bases: &[ImageView]) -> Option<String> {
         let text = self.wish.steps.to_string();
-        let size_of_base = |base: &ImageView| size_of_photo(self.album, &base.image);
+        let size_of_base = |base: &ImageView| size_of_photo(self.album, &base.image, self.wish.wording);
 
         let [base] = bases else { return advise_stronger(&text, bases.iter().map(size_of_base)) };
         let (command, name, flag) = match self.wish.kind {
@@ -142,7 +147,7 @@ impl<'a> Planner<'a> {
     }
 
     fn steps_for(&self, base: &ImageView) -> Result<Recipe> {
-        let steps = recipe_for(self.album, &base.image, &self.wish.steps)?;
+        let steps = recipe_for(self.album, &base.image, &self.wish.steps, self.wish.wording)?;
         upright(self.album, &base.image.hash, &steps, self.wish.wording)
     }
 
