@@ -8,8 +8,7 @@ use crate::prelude::*;
 /// A file that is about to enter an album.
 #[derive(Debug, Clone)]
 pub struct Arrival {
-    pub file: BlobHash,
-    pub name: String,
+    pub image: Image,
     /// Whether the file is as it came from the user's camera or disk, and so neither another member's nor an edit.
     pub is_own_original: bool,
     /// Whether it comes from the library of another program.
@@ -19,7 +18,7 @@ pub struct Arrival {
 impl Arrival {
     pub fn of(image: &Image) -> Self {
         let is_own_original = image.version.is_none();
-        Arrival { file: image.hash, name: image.name.clone(), is_own_original, is_from_library: false }
+        Arrival { image: image.clone(), is_own_original, is_from_library: false }
     }
 
     /// `None` for a file that the album has, and for an edit of one. They show nothing that the members do not have.
@@ -72,11 +71,12 @@ impl Admitted {
 
     /// The gate passes over a file that the album has, so this also fails if somebody has removed that file since.
     pub(crate) fn require(&self, album: AlbumId, arrivals: &[Arrival]) -> Result<()> {
-        let Some(other) = arrivals.iter().find(|arrival| !self.0.contains(&(album, arrival.file))) else {
+        let Some(other) = arrivals.iter().find(|arrival| !self.0.contains(&(album, arrival.image.hash)))
+        else {
             return Ok(());
         };
 
-        let name = shorten(&other.name, IMAGE_NAME_COLUMNS);
+        let name = shorten(&other.image.name, IMAGE_NAME_COLUMNS);
         let message = format!("the album has changed since {name} was checked for it; nothing was changed");
         Err(Failure::new(Code::Busy, message, "type the command again"))
     }

@@ -96,10 +96,10 @@ impl Album {
         keys.value.map(|_| self.user_of(note))
     }
 
-    /// Who has taken the value away, if the newest note has none.
-    pub fn cleared_by(&self, file: &BlobHash, field: Field) -> Option<UserId> {
-        let (note, keys) = self.live.notes.starting_at(&self.graph, *file, field, "").next()?;
-        keys.value.is_none().then(|| self.user_of(note))
+    /// When this user last took the value away, by their clock. It may have been set again since.
+    pub fn last_cleared_at(&self, file: &BlobHash, field: Field, user: UserId) -> Option<u64> {
+        let notes = self.live_notes(file, field).into_iter();
+        notes.filter(|view| view.user == user && view.note.value.is_none()).map(|view| view.note.at).max()
     }
 
     /// When the note that [`Album::noted`] reads was written, by its author's clock.

@@ -47,9 +47,12 @@ impl Command for SetTop {
         let elsewhere = HiddenParts::in_other_albums(node, album);
         let released = |file| (!stacks.is_beneath(&file)).then(|| elsewhere.withheld_by(file, file))?;
 
-        Ok(pictures
-            .filter_map(|file| edits.uncovered_by_file(&stacks, file).or_else(|| released(file)))
-            .collect())
+        // The yes lifts the boxes of other albums too, so a mere crop must not stand in their place in the question.
+        let uncovered_by = |file| match edits.uncovered_by_file(&stacks, file) {
+            Some(own) if own.hides => Some(own),
+            own => released(file).or(own),
+        };
+        Ok(pictures.filter_map(uncovered_by).collect())
     });
     selects_by!(select, harmless);
     completes_names_in!(names);

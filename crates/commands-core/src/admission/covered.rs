@@ -1,6 +1,8 @@
 //! Finds the files of which another album covers a part. The box would not come along, so the members would see that part. Outsiders
 //! would not (`outsiders/hidden_parts.rs`), and whoever shares a private album later is asked then.
 
+use crdt::fact::Image;
+
 use crate::arrivals::Arrival;
 use crate::outsiders::hidden_parts::HiddenParts;
 use crate::prelude::*;
@@ -11,25 +13,26 @@ pub(super) async fn covering_albums(
     id: AlbumId,
     arrivals: &[Arrival],
 ) -> Result<BTreeMap<BlobHash, String>> {
-    // Most new files are in no other album, and asking that is cheaper than loading all albums and taking a snapshot.
-    let mut suspects: Vec<BlobHash> = arrivals.iter().map(|arrival| arrival.file).collect();
-    let find_suspects = move |node: &mut Node| {
-        suspects.retain(|file| {
-            node.is_covered_in_left_out(file)
-                || node.engine.albums().any(|other| other.id() != id && other.has_file(file))
-        });
-        suspects
-    };
-    let suspects = node.with(find_suspects).await?;
-    if suspects.is_empty() {
+    if arrivals.is_empty() {
         return Ok(BTreeMap::new());
     }
-    node.load_whole_home().await?;
+    let entries: Vec<Image> = arrivals.iter().map(|arrival| arrival.image.clone()).collect();
+
+    // A shell command may have loaded only this album.
+    let suspects = entries.clone();
+    if node.with(move |node| node.is_any_covered_in_left_out(suspects.into_iter())).await? {
+        node.load_whole_home().await?;
+    }
 
     let judge = move |node: &Snapshot| {
         let hidden = HiddenParts::in_other_albums(node, album_here(node, id)?);
-        let with_covering_album = |file: BlobHash| Some((file, hidden.shown_by_file(file)?.album?));
-        Ok(suspects.into_iter().filter_map(with_covering_album).collect())
+        let with_covering_album = |entry: &Image| {
+            let tells_its_picture = entry.version.is_none() && entry.shape.is_some();
+            let uncovered =
+                if tells_its_picture { hidden.shown_by_new(entry) } else { hidden.shown_by_file(entry.hash) };
+            Some((entry.hash, uncovered?.album?))
+        };
+        Ok(entries.iter().filter_map(with_covering_album).collect())
     };
     node.read_snapshot(judge).await?
 }
@@ -37,5 +40,6 @@ pub(super) async fn covering_albums(
 pub(super) fn refusal(covering_album: &str) -> Failure {
     let why =
         format!("the album {} hides a part of it, which the members here would see", clean(covering_album));
-    Failure::new(Code::Usage, why, "\0/copyImage from that album brings its box along")
+    let hint = "\0/copyImage from that album brings its box along; or add it to a private album, and copy it from there";
+    Failure::new(Code::Usage, why, hint)
 }

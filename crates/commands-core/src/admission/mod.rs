@@ -57,18 +57,18 @@ pub async fn admit(node: &Handle, id: AlbumId, way: &Way, arrivals: Vec<Arrival>
     }
     if terms.library == Remedy::KeepOut {
         let of_libraries = arrivals.iter().filter(|arrival| arrival.is_from_library);
-        kept_out.extend(of_libraries.map(|arrival| (arrival.file, library_refusal())));
+        kept_out.extend(of_libraries.map(|arrival| (arrival.image.hash, library_refusal())));
     }
 
     // 2. Parts that other albums cover.
     if terms.covered_part != Remedy::None {
         let covering = Box::pin(covered::covering_albums(node, id, &arrivals)).await?;
         for arrival in &arrivals {
-            let Some(album) = covering.get(&arrival.file) else { continue };
+            let Some(album) = covering.get(&arrival.image.hash) else { continue };
             if terms.covered_part == Remedy::Ask {
-                doubts.push(Doubt::Covered { photo: arrival.name.clone(), album: album.clone() });
+                doubts.push(Doubt::Covered { photo: arrival.image.name.clone(), album: album.clone() });
             } else {
-                kept_out.insert(arrival.file, covered::refusal(album));
+                kept_out.insert(arrival.image.hash, covered::refusal(album));
             }
         }
     }
@@ -82,12 +82,13 @@ pub async fn admit(node: &Handle, id: AlbumId, way: &Way, arrivals: Vec<Arrival>
 
     // 4. Photos that may be meant for another album.
     if terms.guessed_album == Remedy::Ask {
-        let files = arrivals.iter().map(|arrival| arrival.file).collect();
+        let files = arrivals.iter().map(|arrival| arrival.image.hash).collect();
         doubts.extend(node.read_snapshot(move |node| doubts::about_removals(node, id, &files)).await??);
     }
     Box::pin(doubts::require_yes(node, id, doubts)).await?;
 
-    let entering = arrivals.iter().map(|arrival| arrival.file).filter(|file| !kept_out.contains_key(file));
+    let entering =
+        arrivals.iter().map(|arrival| arrival.image.hash).filter(|file| !kept_out.contains_key(file));
     let files = entering.map(|file| twins.get(&file).map_or(file, |twin| twin.hash)).collect();
     Ok(Admission {
         admitted: Admitted::new(id, files),
@@ -124,7 +125,7 @@ async fn terms_for_new_files(
         let terms = Terms::of(&way, &viewers_of(node, album, &way), &source_members, strip_gps);
 
         if terms != Terms::NONE {
-            arrivals.retain(|arrival| !album.has_file(&arrival.file));
+            arrivals.retain(|arrival| !album.has_file(&arrival.image.hash));
         }
         Ok((terms, arrivals))
     };

@@ -22,13 +22,13 @@ pub struct Twin {
 pub(super) async fn store_twins(node: &Handle, arrivals: &[Arrival]) -> Result<BTreeMap<BlobHash, Twin>> {
     let mut twins = BTreeMap::new();
 
-    for Arrival { file, name, .. } in arrivals {
-        let (handle, file) = (node.clone(), *file);
+    for Arrival { image, .. } in arrivals {
+        let (handle, file) = (node.clone(), image.hash);
         let store_twin = move || {
             let stripped = StrippedFile::of_stored(&handle, file)?;
             stripped.map(|stripped| stripped.store(&handle)).transpose()
         };
-        let stored = blocking(store_twin).await.map_err(|failure| with_name(name, failure))?;
+        let stored = blocking(store_twin).await.map_err(|failure| with_name(&image.name, failure))?;
         twins.extend(stored.map(|blob| (file, Twin { hash: BlobHash(blob.hash), size: blob.size })));
     }
 
@@ -50,11 +50,11 @@ fn with_name(name: &str, failure: Failure) -> Failure {
 pub(super) async fn doubts(node: &Handle, arrivals: &[Arrival]) -> Vec<Doubt> {
     let mut doubts = Vec::new();
 
-    for Arrival { file, name, .. } in arrivals.iter().filter(|arrival| arrival.is_own_original) {
-        let (handle, file) = (node.clone(), *file);
+    for Arrival { image, .. } in arrivals.iter().filter(|arrival| arrival.is_own_original) {
+        let (handle, file) = (node.clone(), image.hash);
         let has_no_place = blocking(move || matches!(StrippedFile::of_stored(&handle, file), Ok(None))).await;
         if !has_no_place {
-            doubts.push(Doubt::Place { photo: name.clone() });
+            doubts.push(Doubt::Place { photo: image.name.clone() });
         }
     }
     doubts

@@ -36,7 +36,7 @@ impl Lineage {
     }
 
     /// Each cut, by a hash of itself and of all that decides where it lies.
-    fn cuts(&self) -> BTreeSet<[u8; 32]> {
+    pub(super) fn cuts(&self) -> BTreeSet<[u8; 32]> {
         let mut place = self.original.0;
         let mut cuts = BTreeSet::new();
 

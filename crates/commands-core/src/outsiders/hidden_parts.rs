@@ -1,56 +1,64 @@
-//! Whether a picture that leaves one album shows a part which another album of the user hides.
+//! Whether a picture that leaves one album shows a part which a box hides elsewhere.
 //!
-//! An edit is saved in one album, but whoever hides a face means the photo. So outsiders do not get such a picture
-//! ([`HiddenParts::withheld_by`]), and a person is asked before members of another album do. A crop does not count here, since each
-//! album may frame a photo in its own way.
+//! An edit is saved in one album, but whoever hides a face means the picture, in whichever file and album it is
+//! (`node::stacks::boxes`). So outsiders do not get such a picture ([`HiddenParts::withheld_by`]), and a person is asked before members
+//! of another album do. A crop does not count here, since each album may frame a photo in its own way.
+//!
+//! The user *lifts* a box for one album by choosing to show the original there. `set-top` has then asked about that box. Another
+//! member's choice is no such consent, because they may know nothing of the box.
 
+use std::sync::OnceLock;
+
+use crdt::fact::{Image, Shape};
 use crdt::note::Field;
+use filters::edit::Edit;
 use node::find::photo::Photo;
 use node::stacks;
+use node::stacks::boxes::{BoxedEdit, KnownBoxes, StackFile};
 
 use super::cuts::{Edits, Lineage};
+use super::places::Places;
 use super::uncovering::uncovered_lines;
 use super::{Grant, Outside};
 use crate::prelude::*;
 use crate::selection::all_albums::library_with;
 use crate::selection::select::SelectFlags;
 
-/// What some albums hide of the pictures of one album.
+/// What boxes hide of the pictures of one album.
 pub struct HiddenParts<'a> {
     node: &'a Snapshot,
-    /// The albums that are asked.
+    boxes: OnceLock<KnownBoxes>,
+    /// The albums that tell what a file is.
     albums: Vec<&'a Album>,
     /// It tells how the pictures were made.
     origin: Edits<'a>,
+    /// Whether the pictures go to another album, for which no box is lifted.
+    is_leaving_origin: bool,
 }
 
 impl<'a> HiddenParts<'a> {
+    /// For pictures that go to another album. Every box counts.
     pub fn in_any_album(node: &'a Snapshot, origin: &'a Album) -> Self {
-        HiddenParts { node, albums: library_with(node, origin), origin: Edits::of(origin) }
+        HiddenParts { is_leaving_origin: true, ..Self::in_other_albums(node, origin) }
     }
 
-    /// For callers that judge the edits of `origin` by themselves.
+    /// For callers that judge a photo's own edits in `origin` by themselves. The boxes that are lifted there do not count.
     pub fn in_other_albums(node: &'a Snapshot, origin: &'a Album) -> Self {
-        let mut parts = Self::in_any_album(node, origin);
-        parts.albums.retain(|album| album.id() != origin.id());
-        parts
+        let (boxes, albums) = (OnceLock::new(), library_with(node, origin));
+        HiddenParts { node, boxes, albums, origin: Edits::of(origin), is_leaving_origin: false }
     }
 
     /// Names the first album for whose box outsiders do not get this file of the stack of `photo`.
-    ///
-    /// A box does not count if the user has chosen to show the original here since. `set-top` has then asked about that box.
-    /// Another member's choice is no such consent, because they may know nothing of the box.
     pub fn withheld_by(&self, file: BlobHash, photo: BlobHash) -> Option<UncoveredPhoto> {
-        let album = self.origin.album;
-        // Whole timelines are put through this, and in most homes no other album shows an edit.
-        if !self.albums.iter().any(|other| other.has_notes_in(Field::Top)) {
+        // Whole timelines are put through this, and most homes have no box.
+        if self.boxes().is_empty() {
             return None;
         }
 
-        let is_own_choice =
-            self.node.user().is_some_and(|me| album.cleared_by(&photo, Field::Top) == Some(me));
-        let chosen_at = album.noted_at(&photo, Field::Top).filter(|_| is_own_choice);
-        self.find_box(file, self.origin.lineage(file).as_ref(), chosen_at)
+        let uncovered = self.shown_by_file(file)?;
+        // The hint offers a command for this album, in which the photo may have another name.
+        let name = self.origin.album.images_of_blob(&photo).pop().map(|view| view.name);
+        Some(UncoveredPhoto { photo: name.unwrap_or(uncovered.photo), ..uncovered })
     }
 
     /// Names the first album that hides a part which this file shows.
@@ -63,36 +71,72 @@ impl<'a> HiddenParts<'a> {
         self.find_box(file, picture, None)
     }
 
-    /// Passes over the edits that were chosen before the time `released_at`.
+    /// The same for an original that no album has yet. Its entry tells whether it has the picture of another file.
+    pub fn shown_by_new(&self, entry: &Image) -> Option<UncoveredPhoto> {
+        self.find_box(entry.hash, Some(&Lineage::new(entry.hash, "")), Some(entry))
+    }
+
+    fn boxes(&self) -> &KnownBoxes {
+        self.boxes.get_or_init(|| KnownBoxes::of(self.node))
+    }
+
     fn find_box(
         &self,
         file: BlobHash,
         picture: Option<&Lineage>,
-        released_at: Option<u64>,
+        new: Option<&Image>,
     ) -> Option<UncoveredPhoto> {
-        let traced = picture.map(|picture| self.traced_back(picture));
-        let picture = traced.as_ref();
-        let original = picture.map_or(file, |picture| picture.original);
+        if self.boxes().is_empty() {
+            return None;
+        }
 
-        // An album may have a version without its original.
-        let known_as = [original].into_iter().chain((file != original).then_some(file));
-        let mut holders = known_as
-            .flat_map(|file| Photo::among(&self.albums, file).holders().map(move |album| (album, file)));
+        // A box may belong to the original, or to a version that another album has without it.
+        let mut readings = Vec::from_iter(picture.map(|picture| self.traced_back(picture)));
+        readings.extend(picture.cloned());
+        readings.push(Lineage::new(file, ""));
+        readings.dedup_by_key(|reading| reading.original);
 
-        holders.find_map(|(album, file)| {
-            let stacks = stacks::current(self.node, album);
-            let edits = Edits::of(album);
-            let photo = stacks.top_above(&file).unwrap_or(file);
+        // The first reading that an edit knows tells most about the picture.
+        let mut judged = BTreeSet::new();
+        for Lineage { original, steps } in &readings {
+            let entry = new.filter(|new| new.hash == *original).cloned().or_else(|| self.entry_of(*original));
+            let mut found = self.boxes().of_picture(self.node, *original, entry.as_ref());
+            found.retain(|(boxed, _)| !judged.contains(&(boxed.album, boxed.edit)));
 
-            let covered_at = album.noted_at(&photo, Field::Top);
-            if covered_at.is_some() && covered_at < released_at {
-                return None;
+            for (boxed, known) in found {
+                judged.insert((boxed.album, boxed.edit));
+                let is_covered = picture.is_some() && keeps_boxes(boxed, known, steps);
+                if !is_covered && self.counts(boxed, file, *original) {
+                    let (photo, edit) = (boxed.photo_name.clone(), boxed.edit_name.clone());
+                    return Some(UncoveredPhoto {
+                        photo,
+                        edit,
+                        hides: true,
+                        album: Some(boxed.album_name.clone()),
+                    });
+                }
             }
+        }
+        None
+    }
 
-            let uncovered = edits.uncovered_by(&stacks, photo, picture)?;
-            let hides = uncovered.hides || edits.lost_cut(&photo).is_some_and(|edit| edits.hides(edit));
-            hides.then(|| UncoveredPhoto { hides, album: Some(album.name().to_owned()), ..uncovered })
-        })
+    fn entry_of(&self, file: BlobHash) -> Option<Image> {
+        self.albums.iter().find_map(|album| album.entry_refs_of(&file).next()?.image())
+    }
+
+    /// Whether a box counts for this file, which was made of that original.
+    fn counts(&self, boxed: &BoxedEdit, file: BlobHash, original: BlobHash) -> bool {
+        if self.is_leaving_origin {
+            return true;
+        }
+        let album = self.origin.album;
+        let stacks = stacks::current(self.node, album);
+        let top_of = |file: BlobHash| stacks.top_above(&file).unwrap_or(file);
+
+        let is_own_edit =
+            boxed.album == album.id() && [file, original].map(top_of).contains(&top_of(boxed.photo));
+        let lifted_at = self.node.user().and_then(|me| album.last_cleared_at(&top_of(file), Field::Top, me));
+        !is_own_edit && lifted_at.is_none_or(|lifted_at| lifted_at <= boxed.chosen_at)
     }
 
     /// A version that was saved and added again counts as an original in its new album. Only the album that it came from knows better.
@@ -109,11 +153,32 @@ impl<'a> HiddenParts<'a> {
     }
 }
 
+/// Whether a file of the stack of an edit, after these further steps, shows nothing of what the edit's boxes cover.
+fn keeps_boxes(boxed: &BoxedEdit, file: &StackFile, steps: &[String]) -> bool {
+    let (Some(of_edit), Some(of_file)) = (&boxed.recipe, &file.recipe) else { return false };
+    let edit = Lineage::new(boxed.photo, of_edit);
+    let picture = Lineage::new(boxed.photo, of_file).followed_by(&steps.join("+"));
+
+    // The texts tell that even without the size of the original, and with steps that are not known here.
+    if edit.cuts().is_subset(&picture.cuts()) {
+        return true;
+    }
+    let Some((width, height)) = boxed.size else { return false };
+
+    let shape = Shape { media: String::new(), width, height };
+    let places = Places::of(&shape, &picture.steps).zip(Places::of(&shape, &edit.steps));
+    let value_of = |lineage: &Lineage| Edit::read((width, height), &lineage.steps.join("+"));
+    let values = value_of(&picture).zip(value_of(&edit));
+
+    places.is_some_and(|(picture, edit)| picture.keeps_boxes_of(&edit))
+        || values.is_some_and(|(picture, edit)| picture.has_cuts_of(&edit))
+}
+
 /// What new members would see of an album's photos although another album hides it.
 pub fn uncovered_by_sharing(node: &Snapshot, album_label: Option<&str>) -> Result<Vec<UncoveredPhoto>> {
     let album = node.album(album_label)?;
     let hidden = HiddenParts::in_other_albums(node, album);
-    if hidden.albums.is_empty() {
+    if hidden.boxes().is_empty() {
         return Ok(Vec::new());
     }
 
@@ -138,7 +203,7 @@ impl UncoveredPhoto {
 
     /// Refuses to make a new photo of this one. No album would know later that it shows the hidden part.
     pub fn refusal(self) -> Failure {
-        let message = uncovered_lines(&[self]);
-        Failure::new(Code::Usage, message.trim_end(), "hide that part in this album too, and try again")
+        let hint = "hide that part in this album too, or show it with \0/setTop NAME, and try again";
+        Failure::new(Code::Usage, uncovered_lines(&[self]).trim_end(), hint)
     }
 }

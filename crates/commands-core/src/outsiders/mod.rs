@@ -4,7 +4,7 @@
 //! People crop a photo to leave somebody out, but the album keeps the whole of it: in the original, in its RAW, in the film of a Live
 //! Photo. So an outsider gets the picture that the album shows, and nothing that lies beneath it. Where that picture is in doubt, as
 //! when an edit was removed or a crop has lost against an edit made apart, the photo is withheld. So is a photo
-//! of which another album on this computer hides a part.
+//! of which another album hides a part, or did so until it lost the photo.
 //!
 //! [`Outside::photo`] is the one function that decides this, and nothing else can make an [`OutgoingPhoto`].
 

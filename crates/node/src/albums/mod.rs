@@ -75,6 +75,7 @@ pub(crate) struct AlbumStates {
 pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
     note_loaded(node);
     own::load(node)?;
+    crate::stacks::boxes::kept::load(node)?;
     quitting::load(node)
 }
 

@@ -20,6 +20,7 @@ use crate::ProgressSender;
 use crate::common::{ListedAlbum, Step, blocking, has_quit, step_of};
 use crate::keep::change_policy;
 use crate::run::{Durable, Handle, Node, Origin, Snapshot, clock_ms};
+use crate::stacks::boxes::kept;
 
 /// The database's space for the steps, by album.
 const SPACE: &str = "quit";
@@ -224,6 +225,9 @@ pub async fn quit_with_progress(
     let work = async move {
         let turn = handle.with(|node| node.album_states.turn.clone()).await?;
         let _turn = turn.lock().await;
+        let boxes = handle.read_snapshot(move |node| kept::ending_with(node, id)).await?;
+        kept::keep(&handle, boxes).await?;
+
         stored(handle.with(move |node| begin(node, id)).await?).await?;
         let quit = take_steps(&handle, id, HEARD_WAIT, &progress).await?;
         let is_finished = handle.with(move |node| !unfinished(node).contains(&id)).await?;

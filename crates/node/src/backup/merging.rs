@@ -24,6 +24,7 @@ use crate::albums::own::{self, Note};
 use crate::common::{blocking, quitters};
 use crate::custody::further::remember_merged_backup;
 use crate::run::{Handle, Node, Snapshot, rfc3339};
+use crate::stacks::boxes::kept;
 
 /// A backup of this home's account, opened for a merge.
 pub struct Merge {
@@ -43,7 +44,8 @@ pub struct Merge {
 }
 
 impl Merge {
-    /// Reads the backup, and takes over the revocations in it. Errors: `exists` if it is of another account.
+    /// Reads the backup, and takes over its revocations and the boxes of albums that were quit.
+    /// Errors: `exists` if it is of another account.
     pub async fn begin(handle: &Handle, dir: PathBuf) -> Result<Self, Failure> {
         let read_home = |node: &mut Node| (node.home.clone(), node.account.clone(), node.is_revoked());
         let (home, account, is_revoked) = handle.with(read_home).await?;
@@ -73,6 +75,9 @@ impl Merge {
             let revocations: Vec<Revocation> =
                 stored.iter().filter_map(|json| serde_json::from_slice(json).ok()).collect();
 
+            let stored = backup.values_in(kept::SPACE);
+            let boxes = stored.iter().filter_map(|json| serde_json::from_slice(json).ok()).collect();
+
             let merge = Merge {
                 device: theirs.certificate.device,
                 albums,
@@ -89,12 +94,13 @@ impl Merge {
                 backup: Arc::new(backup),
                 dir,
             };
-            Ok((merge, revocations))
+            Ok((merge, revocations, boxes))
         };
-        let (merge, revocations) = blocking(read).await?;
+        let (merge, revocations, boxes) = blocking(read).await?;
 
         // These come first, since the backup's albums may still name such a device. Their signatures are checked.
         handle.with(move |node| node.take_revocations(revocations)).await?;
+        kept::keep(handle, boxes).await?;
         Ok(merge)
     }
 

@@ -71,6 +71,12 @@ impl OneAlbum {
         if self.usage == AlbumUse::Edits && node.handle.vaults.may_take(album) {
             return false;
         }
+
+        // The files may go to other people, who must not get what another album hides.
+        let entries = album.entries().map(|(image, _)| image);
+        if self.usage == AlbumUse::ReadsFiles && node.is_any_covered_in_left_out(entries) {
+            return false;
+        }
         self.are_files_accounted_for(node, album)
     }
 

@@ -8,17 +8,16 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crdt::Album;
-use crdt::fact::{Role, Version};
+use crdt::fact::{Image, Role};
 use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
 use engine::Access;
 use serde::{Deserialize, Serialize};
-use versions::finishing::has_hide;
 
 use super::one_album::left_out_history_min;
 use crate::account::returning::NO_ALBUM;
 use crate::health::jobs::DAY_MS;
 use crate::run::{Node, Snapshot, clock_ms};
-use crate::stacks::{self, Reach};
+use crate::stacks::boxes::{BoxIndex, Likeness};
 
 /// The file is stored as the checkpoint of an album that does not exist. So every program that loads all albums or drops one deletes
 /// it, and after a crash of such a node the next start finishes its chores.
@@ -37,8 +36,8 @@ pub(super) struct Stub {
     /// Former members too.
     members: Vec<(UserId, String, Role)>,
     revoked: Vec<(UserId, PublicKey)>,
-    /// The photos that have a version with a `hide`, their RAWs and films, and the versions of what any album covers.
-    covered_photos: BTreeSet<BlobHash>,
+    /// The pictures of which it hides a part, and its versions of what any album covers.
+    covered_photos: BTreeSet<Likeness>,
 }
 
 impl Stub {
@@ -49,30 +48,9 @@ impl Stub {
             last_op: album.hashes().last()?,
             members: album.members().map(|member| (member.user, member.name, member.role)).collect(),
             revoked: album.revoked_devices().collect(),
-            covered_photos: covered_photos(node, album),
+            covered_photos: BoxIndex::of(node, album).likenesses().collect(),
         })
     }
-}
-
-/// Each version of an album, with how it was made.
-fn versions_in(album: &Album) -> impl Iterator<Item = (BlobHash, Box<Version>)> {
-    album.versions_from(BlobHash([0; 32])).filter_map(|(_, image, _)| Some((image.hash, image.version?)))
-}
-
-fn covered_photos(node: &Snapshot, album: &Album) -> BTreeSet<BlobHash> {
-    let with_box = versions_in(album).filter(|(_, version)| has_hide(&version.recipe));
-    let mut files: BTreeSet<BlobHash> = with_box.map(|(_, version)| version.source).collect();
-
-    // Finding the stacks takes a pass over the album, and most albums hide nothing.
-    if !files.is_empty() {
-        let stacks = stacks::current(node, album);
-        let photos: Vec<BlobHash> =
-            files.iter().map(|file| stacks.top_above(file).unwrap_or(*file)).collect();
-
-        files.extend(stacks.others(photos.iter().copied(), Reach::PairBeneath));
-        files.extend(photos);
-    }
-    files
 }
 
 #[derive(Serialize, Deserialize)]
@@ -131,9 +109,17 @@ impl Stubs {
 }
 
 impl Snapshot {
-    /// Whether an album that is not loaded may hide a part of this file.
-    pub fn is_covered_in_left_out(&self, file: &BlobHash) -> bool {
-        self.left_out.iter().any(|(_, stub)| stub.covered_photos.contains(file))
+    /// Whether an album that is not loaded may hide a part of one of these pictures.
+    pub fn is_any_covered_in_left_out(&self, mut entries: impl Iterator<Item = Image>) -> bool {
+        let of_stubs = self.left_out.iter().map(|(_, stub)| &stub.covered_photos);
+        let covered: BTreeSet<&Likeness> = of_stubs.flatten().collect();
+
+        let is_covered = |entry: Image| {
+            let source = entry.version.as_ref().map(|version| version.source);
+            let files = source.into_iter().chain([entry.hash]).map(Likeness::File);
+            files.chain(Likeness::of(&entry)).any(|likeness| covered.contains(&likeness))
+        };
+        !covered.is_empty() && entries.any(is_covered)
     }
 
     /// Who may link and read, by all albums of the home.
@@ -184,16 +170,19 @@ impl Snapshot {
 impl Node {
     /// A version may be saved, and added to a further album as a file. Only its own album then tells which photo it shows.
     fn add_covered_versions(&self, stubs: &mut [(AlbumId, Stub)]) {
-        let covered: BTreeSet<BlobHash> =
+        let covered: BTreeSet<Likeness> =
             stubs.iter().flat_map(|(_, stub)| &stub.covered_photos).copied().collect();
         if covered.is_empty() {
             return;
         }
 
         for (id, stub) in stubs {
-            let versions = self.engine.album(id).into_iter().flat_map(versions_in);
-            let of_covered = versions.filter(|(_, version)| covered.contains(&version.source));
-            stub.covered_photos.extend(of_covered.map(|(file, _)| file));
+            let Some(album) = self.engine.album(id) else { continue };
+            for (_, image, _) in album.versions_from(BlobHash([0; 32])) {
+                if image.version.is_some_and(|version| covered.contains(&Likeness::File(version.source))) {
+                    stub.covered_photos.insert(Likeness::File(image.hash));
+                }
+            }
         }
     }
 

@@ -44,6 +44,7 @@ use crate::news::copied_home::CopiedHomes;
 use crate::purge::Purging;
 use crate::run::activity::RunningCommands;
 use crate::stacks::LastStacks;
+use crate::stacks::boxes::BoxStates;
 use crate::stage::Stages;
 use crate::storage::blobs::OpenParts;
 use crate::storage::checkpoint::Checkpoints;
@@ -108,6 +109,7 @@ pub struct Snapshot {
     /// When the files of purged images are deleted, and which devices have confirmed that.
     pub(crate) purging: Purging,
     pub(crate) last_stacks: Arc<LastStacks>,
+    pub(crate) boxes: BoxStates,
     pub(crate) timelines: Arc<Timelines>,
     pub handle: Handle,
     pub(super) db: Arc<Db>,
@@ -284,6 +286,7 @@ impl Node {
             central: CentralState::default(),
             purging: Purging::default(),
             last_stacks: Arc::default(),
+            boxes: BoxStates::default(),
             timelines: Arc::default(),
             handle,
             db: Arc::new(db),
@@ -365,6 +368,7 @@ impl Node {
             central: self.central.clone(),
             purging: self.purging.clone(),
             last_stacks: self.last_stacks.clone(),
+            boxes: self.boxes.clone(),
             timelines: self.timelines.clone(),
             handle: self.handle.clone(),
             db: self.db.clone(),

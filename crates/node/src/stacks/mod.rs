@@ -5,8 +5,9 @@
 //! Finding them takes one pass over the album; [`current`] keeps the result until its entries change.
 //!
 //! Members may choose a version to be shown in the top's place (`shown`). Whoever is named in one of its files is in the
-//! photo (`people`).
+//! photo (`people`). What an edit hides counts in all albums (`boxes`).
 
+pub mod boxes;
 mod pairs;
 mod parted;
 mod people;

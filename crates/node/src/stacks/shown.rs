@@ -18,7 +18,7 @@ use crate::run::Snapshot;
 /// Stands for the picture of an undecided photo. No file has this hash, so a view that asks for it gets nothing.
 const NO_PICTURE: BlobHash = BlobHash([0; 32]);
 /// Most versions of versions that are followed to find the boxes of a rival.
-const GENERATIONS_MAX: usize = 64;
+pub(super) const GENERATIONS_MAX: usize = 64;
 
 /// A version that is shown in the place of its top, as replies tell it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

@@ -7,14 +7,14 @@ use crate::world::set_ups::album;
 use crate::world::{Home, World};
 
 /// Copies `a.bmp` from `trip` into the new album `family`, and hides a part of it there. Returns the reply to that.
-fn hide_in_family(home: &Home<'_>) -> Value {
+pub(super) fn hide_in_family(home: &Home<'_>) -> Value {
     run(home, "create-album family");
     run(home, "copy-image a.bmp --album trip --to family");
     run(home, "filter a.bmp hide:0,0,2,2 --show")
 }
 
 /// The names of the photos of `trip` that a guest link, an exported page and small JPEGs leave out. They have to agree.
-fn withheld(home: &Home<'_>) -> Vec<String> {
+pub(super) fn withheld(home: &Home<'_>) -> Vec<String> {
     let names_in = |list: &Value| -> Vec<String> {
         let photos = list.as_array().into_iter().flatten();
         photos.map(|photo| photo["name"].as_str().unwrap().to_owned()).collect()

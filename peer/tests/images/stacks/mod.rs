@@ -3,6 +3,7 @@
 pub(crate) mod edits;
 mod finding;
 mod hidden_elsewhere;
+mod lasting_boxes;
 mod merged;
 mod one_value;
 mod parted;

@@ -102,7 +102,7 @@ async fn admit_entries(node: &Handle, id: AlbumId, entries: &[AddClassic]) -> Re
 
     let blobs = node.blobs.clone();
     let mark_own_files = move || {
-        arrivals.iter_mut().for_each(|arrival| arrival.is_own_original = blobs.has(&arrival.file.0));
+        arrivals.iter_mut().for_each(|arrival| arrival.is_own_original = blobs.has(&arrival.image.hash.0));
         arrivals
     };
     let arrivals = blocking(mark_own_files).await;

@@ -1,0 +1,52 @@
+//! Tells from two entries that they have the same picture, although the metadata of their files differ.
+
+use crdt::fact::Image;
+use crdt::id::BlobHash;
+use serde::{Deserialize, Serialize};
+
+use crate::run::Snapshot;
+
+/// The marker after which a JPEG has coded pixels. They never contain these two bytes.
+const START_OF_SCAN: [u8; 2] = [0xff, 0xda];
+
+/// What the entries of one picture have in common. It is the same on every computer.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
+pub(crate) enum Likeness {
+    File(BlobHash),
+    /// A preview is made of the pixels alone.
+    Preview {
+        hash: BlobHash,
+        size: (u32, u32),
+    },
+    /// A small JPEG has no preview. It keeps its length when its location is removed, since that is overwritten.
+    SmallJpeg {
+        bytes: u64,
+        size: (u32, u32),
+    },
+}
+
+impl Likeness {
+    /// `None` if only its file tells the picture.
+    pub(crate) fn of(entry: &Image) -> Option<Self> {
+        let shape = entry.shape.as_ref()?;
+        let size = (shape.width, shape.height);
+        let is_small_jpeg = shape.media == "image/jpeg" && size.0.max(size.1) <= codec::PREVIEW_SIDE_MAX;
+
+        match entry.preview {
+            Some(preview) => Some(Likeness::Preview { hash: preview.hash, size }),
+            None => is_small_jpeg.then_some(Likeness::SmallJpeg { bytes: entry.size, size }),
+        }
+    }
+
+    /// Whether two files with this likeness are known to have different pictures. If one is not here, they may have the same.
+    pub(super) fn is_chance(self, node: &Snapshot, one: BlobHash, other: BlobHash) -> bool {
+        let last_scan = |file: BlobHash| {
+            let mut bytes = node.handle.blobs.read(&file.0).ok()?;
+            let start = bytes.windows(2).rposition(|pair| pair == START_OF_SCAN)?;
+            Some(bytes.split_off(start))
+        };
+
+        matches!(self, Likeness::SmallJpeg { .. })
+            && last_scan(one).zip(last_scan(other)).is_some_and(|(one, other)| one != other)
+    }
+}
