@@ -135,8 +135,16 @@ impl<'a> HiddenParts<'a> {
 
         let is_own_edit =
             boxed.album == album.id() && [file, original].map(top_of).contains(&top_of(boxed.photo));
-        let lifted_at = self.node.user().and_then(|me| album.last_cleared_at(&top_of(file), Field::Top, me));
-        !is_own_edit && lifted_at.is_none_or(|lifted_at| lifted_at <= boxed.chosen_at)
+        !is_own_edit && self.lifted_at(top_of(file)).is_none_or(|lifted_at| lifted_at <= boxed.chosen_at)
+    }
+
+    /// When the user last chose the original of this photo here. A successor lacks that choice if an edit has followed it.
+    fn lifted_at(&self, photo: BlobHash) -> Option<u64> {
+        let (node, album, me) = (self.node, self.origin.album, self.node.user()?);
+        let predecessors =
+            node.predecessors_of(album.id()).into_iter().filter_map(|id| node.engine.album(&id));
+
+        predecessors.chain([album]).filter_map(|album| album.last_cleared_at(&photo, Field::Top, me)).max()
     }
 
     /// A version that was saved and added again counts as an original in its new album. Only the album that it came from knows better.
