@@ -6,6 +6,7 @@ use codec::{Media, Metadata};
 use filters::{Channels, Raster, Recipe, Samples};
 use serde_json::Value;
 
+use crate::world::terminal::Person;
 use crate::world::{Home, World, wait_for};
 
 fn run(home: &Home<'_>, line: &str) -> Value {
@@ -128,8 +129,11 @@ fn typed_positions_count_the_pixels_that_are_shown() {
     let outside = home.run(&["filter", "side.png", "hide:60,0,2,2"], "");
     assert!(outside.code != 0 && outside.err.contains("56"), "{outside:?}");
 
-    let preview = home.run(&["preview", "side.png", "crop:1,2,30,40", "--width", "10"], "");
-    assert!(preview.err.contains("filter side.png crop:1,2,30,40 "), "{preview:?}");
+    // The line that is offered has the typed numbers, and not those of the file.
+    let preview =
+        home.command(&["preview", "side.png", "crop:1,2,30,40", "--width", "10", "--color", "never"]);
+    let mut person = Person::start(&preview, 120, 40);
+    person.until("the offer", |screen| screen.has("side.png crop:1,2,30,40 adds it"));
 }
 
 #[test]
@@ -139,11 +143,11 @@ fn the_stage_votes_on_the_upright_recipe_and_keeps_it() {
     add_pictures(&world, &home);
 
     run(&home, "stage open side.png");
-    run(&home, "stage propose sepia flip:h+background:sea.png+crop:1,2,30,40 --time 10m");
-    run(&home, "stage vote flip:h+background:sea.png+crop:1,2,30,40");
+    run(&home, "stage propose sepia crop:1,2,50,60+flip:h+background:sea.png --time 10m");
+    run(&home, "stage vote crop:1,2,50,60+flip:h+background:sea.png");
     wait_for("the winner", || run(&home, "stage")["style"].is_string().then_some(()));
     run(&home, "stage keep --as kept.png");
 
-    let expected = seen(&world, &home, "up.png", "flip:h+background:sea.png+crop:1,2,30,40");
+    let expected = seen(&world, &home, "up.png", "crop:1,2,50,60+flip:h+background:sea.png");
     assert!(seen(&world, &home, "kept.png", "rotate:0") == expected);
 }
