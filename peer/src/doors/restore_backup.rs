@@ -41,7 +41,7 @@ pub(crate) fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> 
         };
         let was_stopped = report.stopped;
         let settings = invocation.settings.clone();
-        let reply = run_blocking(move || RestoreBackup::reply_for(report, &settings)).await?;
+        let reply = run_blocking(move || RestoreBackup::finish(report, &settings)).await?;
         let code =
             exit_code_of_output(ui.print_reply(&fail_if_incomplete(commands::api::Reply::new(reply))?));
         Ok(if was_stopped { CANCELLED } else { code })

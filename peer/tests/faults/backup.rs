@@ -369,14 +369,15 @@ fn settings_and_the_built_in_central_come_back_but_replace_nothing() {
 
     lose_the_machine();
     fs::create_dir_all(settings.parent().unwrap()).unwrap();
-    fs::write(&settings, "verify = false\n").unwrap();
+    fs::write(&settings, "verify = false\nstrip_gps = false\n").unwrap();
     world.home("carol").ok(&["register", "carol", "--password-file", "pw"]);
     let carols_key = fs::read(&key).unwrap();
     let told = world.home("other").json(&["restore-backup", "stick"]);
     assert!(told["other_central"].is_string() && fs::read(&key).unwrap() == carols_key);
     assert_eq!(fs::read_to_string(told["unused_settings"].as_str().unwrap()).unwrap(), "strip_gps = true\n");
-    assert_eq!(fs::read_to_string(&settings).unwrap(), "verify = false\n");
-    assert_eq!(told["protections_off"][0], "strip_gps true");
+    assert_eq!(fs::read_to_string(&settings).unwrap(), "verify = false\nstrip_gps = true\n");
+    assert_eq!(told["protections_added"][0], "strip_gps true");
+    assert!(told["protections_off"].is_null());
 }
 
 #[test]

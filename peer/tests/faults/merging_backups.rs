@@ -153,7 +153,7 @@ fn photos_and_removals_that_the_revocation_has_not_seen_are_written_again() {
 }
 
 #[test]
-fn a_merge_leaves_quit_albums_out_and_names_protections_that_are_off() {
+fn a_merge_leaves_quit_albums_out_and_takes_protections_over() {
     let world = World::new();
     let alice = begin(&world);
     alice.ok(&["create-album", "given-up"]);
@@ -167,7 +167,9 @@ fn a_merge_leaves_quit_albums_out_and_names_protections_that_are_off() {
     let reply = alice.json(&["restore-backup", "stick"]);
 
     assert_eq!(reply["merged"]["albums_left_out"], json!(["given-up"]), "{reply}");
-    assert_eq!(reply["protections_off"], json!(["strip_gps true"]), "{reply}");
+    assert_eq!(reply["protections_added"], json!(["strip_gps true"]), "{reply}");
+    let settings = std::fs::read_to_string(world.path(".config/calotype/config.toml")).unwrap();
+    assert!(settings.contains("strip_gps = true"), "{settings}");
     assert!(!has_file(&world, "alice", 2));
 }
 

@@ -1,7 +1,7 @@
 //! Decides which settings a vault for all albums keeps, and what `recover` does with them.
 //!
-//! They are added to config.toml one by one, and a setting that the file has stays. The vault may be an older copy, which lacks a
-//! protection that the user turned on later. So the reply always names the protections of privacy that are off.
+//! They are added to config.toml one by one, and a setting that the file has stays, unless the vault's value is a protection. The vault may
+//! be an older copy, which lacks a protection that the user turned on later. So the reply always names those that are off.
 
 use std::path::Path;
 
@@ -87,7 +87,7 @@ pub fn recover(
             continue;
         }
 
-        let objection = if before.contains_key(key) {
+        let objection = if before.contains_key(key) && !is_protection(key, value) {
             Some("this computer has another value")
         } else if is_of_revoked && key == DHT {
             Some("a revoked computer has written it")
@@ -145,7 +145,7 @@ mod tests {
     use super::*;
 
     #[test]
-    fn only_harmless_settings_that_the_file_lacks_are_added() {
+    fn only_protections_and_harmless_settings_that_the_file_lacks_are_added() {
         let folder = tempfile::tempdir().unwrap();
         let file = folder.path().join("config.toml");
         std::fs::write(&file, "lan = true # mine\nmdns = false\n").unwrap();
@@ -157,15 +157,15 @@ mod tests {
         let recovered = recover(&file, &serde_json::from_value(values).unwrap(), false, &StripGps::default());
 
         let text = std::fs::read_to_string(&file).unwrap();
-        assert_eq!(text, "lan = true # mine\nmdns = false\ncolor = \"never\"\ninternet = false\n");
-        assert_eq!(recovered.added, ["color never", "internet false"]);
+        assert_eq!(text, "lan = false # mine\nmdns = false\ncolor = \"never\"\ninternet = false\n");
+        assert_eq!(recovered.added, ["color never", "internet false", "lan false"]);
         assert_eq!(
             recovered.left_out,
-            ["device_name", "home", "lan", "of_a_newer_version", "purge_delay", "verify"]
+            ["device_name", "home", "of_a_newer_version", "purge_delay", "verify"]
         );
-        assert!(recovered.left_out_reasons[4].starts_with(r#"purge_delay = "0s", because a thief"#));
+        assert!(recovered.left_out_reasons[3].starts_with(r#"purge_delay = "0s", because a thief"#));
         assert_eq!(recovered.notify_url.as_deref(), Some("https://example.com/topic"));
-        assert_eq!(recovered.protections_off, ["strip_gps", "lan", "port_mapping"]);
+        assert_eq!(recovered.protections_off, ["strip_gps", "port_mapping"]);
     }
 
     #[tokio::test]

@@ -1,12 +1,14 @@
 //! Decides what becomes of the settings in a backup. They were written for another computer, so its folders and addresses are left out.
-//! All else is restored, and the user is told if a setting that protected their privacy is not in force afterwards.
+//! A file that this computer has already stays, but takes over the protections of privacy: of two values, the stricter one holds.
 
 use std::collections::BTreeMap;
 use std::path::Path;
 
+use serde::{Deserialize, Serialize};
 use toml::Spanned;
 
-use super::file::ConfigFile;
+use super::change::SettingChange;
+use super::file::{ConfigFile, read_text};
 
 /// The keys whose values mean something only on one computer. `listen` is one of them if it has an address, and not only a port.
 const KEYS_OF_ONE_COMPUTER: [&str; 5] =
@@ -48,16 +50,40 @@ pub fn keys_missing_in(text: &str, other_text: &str) -> Vec<String> {
     keys_of(text).filter(|key| !other_keys.contains(key)).collect()
 }
 
-/// The settings of `earlier` that protect the user's privacy, and that `present` does not have. Each is a key with its value.
-pub fn lost_protections(earlier: &str, present: &str) -> Vec<String> {
+/// The protections that a backup had and this computer lacked, each as a key with its value.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct Protections {
+    /// Those that its file has got.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub protections_added: Vec<String>,
+    /// Those that could not be written.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub protections_off: Vec<String>,
+}
+
+/// Writes the protections of the settings `earlier` into this computer's file. Blocks.
+pub fn take_over_protections(earlier: &str, file: &Path) -> Protections {
+    let present = read_text(file).unwrap_or_default();
     let has = |text: &str, key: &str, value: bool| {
         let settings: BTreeMap<String, toml::Value> = toml::from_str(text).unwrap_or_default();
         settings.get(key).and_then(toml::Value::as_bool) == Some(value)
     };
 
-    let lost =
-        PROTECTIONS.into_iter().filter(|&(key, value)| has(earlier, key, value) && !has(present, key, value));
-    lost.map(|(key, value)| format!("{key} {value}")).collect()
+    let mut protections = Protections::default();
+    for (key, value) in PROTECTIONS {
+        if has(earlier, key, value) && !has(&present, key, value) {
+            let change = SettingChange::of_file(file, key, value.to_string());
+            let is_written = change.is_some_and(|change| change.write(false).is_ok());
+
+            let list = if is_written {
+                &mut protections.protections_added
+            } else {
+                &mut protections.protections_off
+            };
+            list.push(format!("{key} {value}"));
+        }
+    }
+    protections
 }
 
 #[cfg(test)]
@@ -78,8 +104,19 @@ mod tests {
     }
 
     #[test]
-    fn a_protection_is_lost_unless_the_present_file_has_it_too() {
-        assert_eq!(lost_protections(EARLIER, "lan = false\nstrip_gps = false"), ["strip_gps true"]);
-        assert!(lost_protections(EARLIER, EARLIER).is_empty());
+    fn the_stricter_value_holds_or_is_named() {
+        let folder = tempfile::tempdir().unwrap();
+        let file = folder.path().join("config.toml");
+        std::fs::write(&file, "strip_gps = false\nlan = false\nmdns = false\n").unwrap();
+
+        let protections = take_over_protections("strip_gps = true\nlan = false\nmdns = true\n", &file);
+        assert_eq!(protections.protections_added, ["strip_gps true"]);
+        assert_eq!(read_text(&file).unwrap(), "strip_gps = true\nlan = false\nmdns = false\n");
+
+        let below_a_file = file.join("config.toml");
+        assert_eq!(
+            take_over_protections(EARLIER, &below_a_file).protections_off,
+            ["strip_gps true", "lan false"]
+        );
     }
 }

@@ -52,7 +52,7 @@ pub struct Apply {
     /// processor's caches)
     #[arg(long, value_name = "N", value_parser = value_parser!(u32).range(1..=i64::from(filters::limits::SIDE_MAX)))]
     pub tile: Option<u32>,
-    /// Remove the GPS location from the result
+    /// Remove the GPS location from the result, as the setting strip_gps does
     #[arg(long)]
     pub strip_gps: bool,
     /// Replace OUT if it exists

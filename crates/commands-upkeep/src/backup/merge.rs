@@ -80,9 +80,9 @@ impl Command for MergeBackup {
         let (recipients, not_revoked) = node.read_snapshot(read_access).await?;
         merged.not_revoked = not_revoked;
 
-        let present = tokio::fs::read_to_string(&self.settings).await.unwrap_or_default();
-        let protections_off = restoring::lost_protections(&merge.settings, &present);
-        let mut restored = RestoredBackup { recipients, protections_off, ..merge.report.into() };
+        let (earlier, file) = (merge.settings, self.settings.clone());
+        let protections = blocking(move || restoring::take_over_protections(&earlier, &file)).await;
+        let mut restored = RestoredBackup { recipients, protections, ..merge.report.into() };
 
         for name in merge.people {
             if !restored.report.stopped {
@@ -290,7 +290,7 @@ impl Merged {
             notes +=
                 &format!("keep this backup: it has {files} outside albums, set aside or sent by a phone\n");
         }
-        notes += "vaults, published links, phones and settings are not taken from the backup\n";
+        notes += "vaults, published links, phones and most settings are not taken from the backup\n";
         if let Some(computer) = &self.not_revoked {
             let computer = shorten(computer, REASON_COLUMNS);
             notes += &format!(

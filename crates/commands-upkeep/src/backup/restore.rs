@@ -72,8 +72,8 @@ impl RestoreBackup {
         Ok(report)
     }
 
-    /// The reply to a restore. It also names who will get the new photos of that home. Blocks.
-    pub fn reply_for(report: RestoreReport, settings: &Settings) -> RestoredBackup {
+    /// Takes over the backup's protections of privacy, and makes the reply. That also names who will get the new photos. Blocks.
+    pub fn finish(report: RestoreReport, settings: &Settings) -> RestoredBackup {
         let home = Path::new(&report.home);
         let recipients =
             if report.stopped { Recipients::default() } else { node::backup::recipients_of(home) };
@@ -81,10 +81,10 @@ impl RestoreBackup {
         let mut restored = RestoredBackup { recipients, ..report.into() };
         if let Some(unused) = &restored.report.unused_settings {
             let earlier = fs::read_to_string(unused).unwrap_or_default();
-            let present = fs::read_to_string(&settings.file).unwrap_or_default();
+            restored.protections = restoring::take_over_protections(&earlier, &settings.file);
 
+            let present = fs::read_to_string(&settings.file).unwrap_or_default();
             restored.settings_left_out = restoring::keys_missing_in(&earlier, &present);
-            restored.protections_off = restoring::lost_protections(&earlier, &present);
         }
         restored
     }
@@ -100,9 +100,8 @@ pub struct RestoredBackup {
     /// The keys of the backup's settings that this computer's file does not have.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub settings_left_out: Vec<String>,
-    /// The backup's settings for privacy that are not in force, each with its value.
-    #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub protections_off: Vec<String>,
+    #[serde(flatten)]
+    pub protections: restoring::Protections,
     /// Present if the backup was merged into a home that had its account.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub merged: Option<Merged>,
@@ -229,7 +228,7 @@ fn filling_page(report: &RestoreReport) -> Page {
         let state = if report.settings.is_some() {
             "not all settings fit this computer"
         } else {
-            "this computer's settings stay"
+            "this computer's other settings stay"
         };
         notes += &format!("{state}; take what you need from {}\n", path(file));
     }
@@ -248,7 +247,7 @@ fn filling_page(report: &RestoreReport) -> Page {
 
 impl Show for RestoredBackup {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let RestoredBackup { report, recipients, settings_left_out, protections_off, merged } = self;
+        let RestoredBackup { report, recipients, settings_left_out, protections, merged } = self;
         let mut page = match merged {
             Some(merged) => merged.page(report),
             None => filling_page(report),
@@ -258,7 +257,13 @@ impl Show for RestoredBackup {
             page.notes +=
                 &format!("settings that are not restored: {}\n", human::list_names(settings_left_out, 30));
         }
-        for setting in protections_off {
+        if !protections.protections_added.is_empty() {
+            page.notes += &format!(
+                "set as in the backup, to protect your privacy: {}; a calotype that runs needs a restart for those about the network\n",
+                human::list_names(&protections.protections_added, 30)
+            );
+        }
+        for setting in &protections.protections_off {
             let setting = clean(setting);
             page.notes += &format!(
                 "warning: a setting that protected your privacy is off; \0/config set {setting} turns it on\n"

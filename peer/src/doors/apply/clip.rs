@@ -80,7 +80,7 @@ fn filter(job: &Job, kind: ClipKind, source: Source, decode_ms: f64) -> Result<O
     let Job { from, to, recipe, stop, .. } = job;
     let Source { mut frames, info, metadata, engine, media, sound } = source;
     let is_video = media.is_none();
-    let origin = is_video.then(|| film_origin(from, job.adds_place));
+    let origin = is_video.then(|| film_origin(from, job.purpose.keeps_place()));
     let self_test = run_self_test(recipe, &engine, media, kind)?;
     // This temporary file is deleted if the function returns before `finish`.
     let file = to.begin().map_err(|error| write_failure(&to.path, &error))?;

@@ -40,8 +40,6 @@ struct Job {
     /// That path as it was typed.
     typed_from: String,
     purpose: Purpose,
-    /// Whether the location of a video, a TIFF or a RAW is written into the new file. That of other files comes with their EXIF.
-    adds_place: bool,
     to: Destination,
     /// The type of the new file, if it becomes a still picture.
     media: Media,
@@ -92,8 +90,7 @@ async fn apply(
     let context = invocation.context(&invocation.flags);
     let from = paths::resolve_one_file(&flags.from, &context)?;
     let to = Destination::new(paths::make_absolute(&flags.to, &context), flags.force);
-    let adds_place = !flags.strip_gps && !context.settings.strip_gps.value;
-    let purpose = Purpose::OwnPicture { strips_place: flags.strip_gps };
+    let purpose = Purpose::OwnPicture { strips_place: flags.strip_gps || context.settings.strip_gps.value };
     // With 0 threads, rayon chooses as many as the processor has.
     let pool = rayon::ThreadPoolBuilder::new().num_threads(flags.threads.unwrap_or(0) as usize);
     let pool = pool.build().map_err(|error| {
@@ -112,8 +109,7 @@ async fn apply(
     let media = still_media.unwrap_or(Media::Webp);
     let (typed_from, ui, stop) = (flags.from.display().to_string(), invocation.ui(), stop.clone());
     let tile = flags.tile;
-    let job =
-        Arc::new(Job { from, typed_from, purpose, adds_place, to, media, recipe, tile, pool, ui, stop });
+    let job = Arc::new(Job { from, typed_from, purpose, to, media, recipe, tile, pool, ui, stop });
     // A WebP can hold a still picture or a clip, so there the source decides.
     if let Some(kind) =
         clip_kind.filter(|kind| *kind != ClipKind::Webp || clip_source::may_be_clip(&job.from))

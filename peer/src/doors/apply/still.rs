@@ -65,14 +65,14 @@ pub(super) async fn apply(job: Arc<Job>, decoder: &Decoder) -> Result<Option<App
     let video_format = video::video_format(&read_head(&job.from).unwrap_or_default());
     let read = async {
         match video_format {
-            Some(format) => first_frame_as_png(job.from.clone(), format, job.adds_place).await,
+            Some(format) => first_frame_as_png(job.from.clone(), format, job.purpose.keeps_place()).await,
             None => read_file(decoder, &job.from, job.purpose).await,
         }
     };
     let Some(read) = job.stop.run_until_cancelled(read).await else { return Ok(None) };
     let bytes = read?;
     let mut facts = SourceFacts::of_bytes(&bytes);
-    facts.place.take_if(|_| !job.adds_place);
+    facts.place.take_if(|_| !job.purpose.keeps_place());
 
     let start = Instant::now();
     let Some((written, source)) = filter_file(&job, decoder, bytes).await? else { return Ok(None) };
