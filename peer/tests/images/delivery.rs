@@ -9,7 +9,7 @@ use crate::readers::{are_installed, output_of};
 use crate::world::World;
 use crate::world::set_ups::{album, refused};
 
-fn names_in(world: &World, folder: &str) -> Vec<String> {
+pub(super) fn names_in(world: &World, folder: &str) -> Vec<String> {
     let entries = fs::read_dir(world.path(folder)).unwrap();
     let mut names: Vec<String> =
         entries.map(|entry| entry.unwrap().file_name().into_string().unwrap()).collect();
@@ -109,7 +109,7 @@ fn a_small_picture_is_about_as_large_as_that_of_libjpeg_when_read_back() {
     for (flags, quality, sampling) in
         [(&[][..], "85", "2x2"), (&["--quality", "40"], "40", "2x2"), (&["--quality", "95"], "95", "1x1")]
     {
-        home.ok(&[&["export", "out", "--name", "bird.png", "--size", "601"], flags].concat());
+        home.ok(&[&["export", "out", "--name", "bird.png", "--size", "601", "--force"], flags].concat());
         let ours = fs::metadata(world.path("out/bird.jpg")).unwrap().len() as f64;
         let theirs =
             run(&world, "cjpeg", &["-quality", quality, "-sample", sampling, "bird.ppm"]).len() as f64;
@@ -239,9 +239,38 @@ fn an_exported_file_that_may_be_the_last_of_its_photo_is_not_replaced() {
     let home = album(&world);
     let export = ["export", "out", "--sort", "name", "--as", "n-#"];
     home.ok(&export);
-    home.ok(&["purge", "a.bmp", "--yes"]);
+
+    // The original is lost, and nobody has asked for that.
+    let original = fs::read(world.path("a.bmp")).unwrap();
+    for path in crate::members::vaults::files_in(&world.path("alice/blobs")) {
+        if fs::read(&path).unwrap() == original {
+            fs::remove_file(path).unwrap();
+        }
+    }
+    home.run(&["fsck"], "");
+    home.ok(&["remove-image", "a.bmp", "--yes"]);
 
     assert_eq!(home.run(&export, "").code, 7);
-    assert!(fs::read(world.path("out/n-1.bmp")).unwrap() == fs::read(world.path("a.bmp")).unwrap());
+    assert!(fs::read(world.path("out/n-1.bmp")).unwrap() == original);
     assert!(fs::read(world.path("out/n-2.bmp")).unwrap() == fs::read(world.path("c.bmp")).unwrap());
+}
+
+#[test]
+fn apply_takes_the_setting_strip_gps_for_the_flag() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let home = album(&world);
+    home.ok(&["apply", "a.bmp", "placed.jpg", "invert"]);
+    run(&world, "exiftool", &["-q", "-GPSLatitude=46.9", "-GPSLongitude=7.4", "placed.jpg"]);
+
+    for (setting, tells_place) in [("false", true), ("true", false)] {
+        home.ok(&["config", "set", "strip_gps", setting]);
+        for result in ["applied.jpg", "applied.png", "applied.webp"] {
+            home.ok(&["apply", "placed.jpg", result, "invert", "--force"]);
+            let found = run(&world, "exiftool", &["-GPSLatitude", result]);
+            assert_eq!(!found.is_empty(), tells_place, "{result} with strip_gps = {setting}");
+        }
+    }
 }

@@ -107,7 +107,7 @@ fn a_long_film_loses_its_location_on_the_way_out_in_little_memory() {
     // The stored film in the folder does not pass for the one without a place.
     alice.ok(&["export", "out", "--shown"]);
     assert!(tells_place("out/long.mov"));
-    assert_eq!(alice.json(&["export", "out", "--size", "400"])["written"], 1);
+    assert_eq!(alice.json(&["export", "out", "--size", "400", "--force"])["written"], 1);
     assert!(!tells_place("out/long.mov"));
     assert_eq!(alice.json(&["export", "out", "--size", "400"])["already"], 1);
 

@@ -33,6 +33,7 @@ mod purging;
 pub(crate) mod read_back;
 mod recipe_words;
 mod restoring;
+mod second_export;
 pub(crate) mod stacks;
 mod stage;
 mod styles;

@@ -21,7 +21,7 @@ fn owners(home: &Home<'_>) -> Vec<Value> {
     here.map(|album| album["owner"].clone()).collect()
 }
 
-pub(super) fn wait_for_owner(home: &Home<'_>, owner: &str) {
+pub(crate) fn wait_for_owner(home: &Home<'_>, owner: &str) {
     wait_for(&format!("the album of {owner}"), || (owners(home) == [owner]).then_some(()));
 }
 
@@ -33,7 +33,7 @@ pub(super) fn wait_for_names(home: &Home<'_>, expected: &[&str]) {
     });
 }
 
-pub(super) fn wait_for_note(home: &Home<'_>, text: &str) {
+pub(crate) fn wait_for_note(home: &Home<'_>, text: &str) {
     wait_for(text, || home.json(&["status"])["successions"].to_string().contains(text).then_some(()));
 }
 

@@ -32,15 +32,16 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 /// JPEG. These files keep their location, unless you add --strip-gps.
 ///
 /// --size makes small JPEGs for other people. They have only their date, the album's caption, and the photographer and
-/// copyright. Videos keep only their pictures, sound and date. --keep-gps also keeps the location. A photo is left out
-/// while another album hides a part of it.
+/// copyright. Videos keep only their pictures, sound and date. --keep-gps also keeps the location. With --size or
+/// --strip-gps, a photo is left out while another album hides a part of it.
 ///
 /// --credit names the member who added a photo as its photographer, if the file names none. --as 'weekend-##' numbers the
 /// files in the order of the selection, and renames nothing in the album.
 ///
-/// A later export with --shown, --jpeg, --size or --as updates the files that such an export of this album has written into
-/// the folder. It deletes those whose photo has a new name, or whose number is no longer used. A file that somebody has
-/// changed or added stays as it is.
+/// A later export with --shown, --jpeg, --size or --as updates the files that an export of this album has written into the
+/// folder with the same format, size, quality and location. To replace those of another kind, add --force. It deletes the
+/// files of a photo that has a new name, is withheld or was purged, and those whose number is no longer used. A file that
+/// somebody has changed or added stays as it is.
 ///
 /// --sidecars writes an XMP file x.jpg.xmp next to each x.jpg. It contains the caption, tags, people, comments, rating,
 /// date, location and rotation, and who added the photo. Other photo programs can read these files, and so can add-image.
@@ -121,6 +122,9 @@ pub struct Arguments {
     /// Keep the GPS location, also with --size
     #[arg(long, conflicts_with_all = ["web", "strip_gps"])]
     pub keep_gps: bool,
+    /// Replace the unchanged files of an earlier export with another format, size, quality or location
+    #[arg(long, conflicts_with_all = ["zip", "web", "follow", "all_albums"])]
+    pub force: bool,
     /// Export each album to its own folder, with its metadata, comments and chat
     #[arg(long, conflicts_with_all = ["zip", "web", "follow", "shown", "jpeg", "size", "strip_gps", "lightroom"])]
     pub all_albums: bool,
@@ -173,6 +177,10 @@ impl Typed for Arguments {
             return Ok(DoorTask::Ask(ExportWeb { album: context.album(), dir, select }.into()));
         }
         let wishes = self.wishes();
+        if self.force && wishes.is_none() {
+            let hint = "--force goes with --shown, --jpeg, --size or --as";
+            return Err(Failure::new(Code::Usage, "an export of exact copies replaces no file", hint));
+        }
         let pattern = self.pattern.as_deref().map(NamePattern::new).transpose()?;
         // A finished file stands for its whole stack.
         let select = SelectFlags { stacks: wishes.is_some() || self.stacks.are_taken(), ..self.select };
@@ -181,7 +189,7 @@ impl Typed for Arguments {
 
         let export = Export { album: context.album(), dir, is_archive, select, layout: self.layout };
         Ok(match wishes {
-            Some(wishes) => DoorTask::Ask(ExportShown { export, wishes, pattern }.into()),
+            Some(wishes) => DoorTask::Ask(ExportShown { export, wishes, pattern, force: self.force }.into()),
             None if self.all_albums => DoorTask::Ask(ExportTree::instead_of(export)?.into()),
             None if self.follow => DoorTask::Follow(export.into()),
             None => DoorTask::Ask(export.into()),
@@ -216,12 +224,15 @@ pub struct ExportReport {
     /// The images that cannot be made fit for their purpose, by their names. They become the command's failure.
     #[serde(skip)]
     pub refused: Vec<(String, Failure)>,
-    /// Files of an earlier export of finished files that this one has made needless.
+    /// Files of an earlier export of finished files that this one has made needless, or that show what is now hidden or purged.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub deleted: Vec<String>,
     /// Other files of such exports, which stay as they were.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_updated: Vec<String>,
+    /// Files of such exports that show what is now hidden or purged, and stay because they were changed or cannot be deleted.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub not_deleted: Vec<String>,
     /// How many of the images the album shows turned. Their files are not.
     pub turned: u64,
     /// Images whose files have only the first of their frames or pages.
@@ -261,16 +272,16 @@ impl Command for Export {
         let find_images = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
             let images = chosen_images(node, album, &select, layout)?;
-            Ok::<_, Failure>((album.name().to_owned(), images))
+            Ok::<_, Failure>((album.name().to_owned(), node.predecessors_of(album.id()), images))
         };
-        let (album, images) = node.read_snapshot(find_images).await??;
+        let (album, former_albums, images) = node.read_snapshot(find_images).await??;
         if images.is_empty() && is_archive {
             return Err(nothing_to_pack(&album));
         }
 
         let report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
         if let Some(watched) = watched {
-            let open_folder = move || watched.open_export(dir);
+            let open_folder = move || watched.open_export(dir).map(|folder| folder.continuing(former_albums));
             return write_images(node, progress_sender, images, Purpose::Archive, open_folder, report).await;
         }
         let open_archive = move || ArchiveWriter::open(dir);
@@ -317,6 +328,10 @@ impl Show for ExportReport {
             + &note(&cleared.kept, KEPT_REMARK)
             + &note(&self.deleted, "deleted, as left over from an earlier export")
             + &note(&self.not_updated, "still there from an earlier export, and not updated")
+            + &note(
+                &self.not_deleted,
+                "warning: of a photo that is now hidden or purged, but changed or locked, so not deleted",
+            )
             + &note(&cleared.waiting, WAITING_REMARK)
             + &note(&cleared.removed, REMOVED_REMARK)
             + &note(&cleared.recovered, RECOVERED_REMARK)

@@ -15,7 +15,7 @@ use super::purpose::Purpose;
 use super::watched_output::WatchedForOthers;
 use super::writing::shown::{FinishedWriter, ListedFile, finished_images};
 use super::writing::{
-    ArchiveWriter, Delivery, DeliveryWriter, ImageToWrite, Leftovers, WriteOutcome, write_images,
+    ArchiveWriter, Delivery, DeliveryWriter, ImageToWrite, Leftovers, Order, WriteOutcome, write_images,
 };
 use commands_core::common::transfers;
 use commands_core::outsiders::left_out::undecoded_kind;
@@ -31,6 +31,8 @@ pub(crate) struct ExportShown {
     pub export: Export,
     pub wishes: FileWishes,
     pub pattern: Option<NamePattern>,
+    /// Whether the files of an export of another kind may be replaced.
+    pub force: bool,
 }
 
 /// What a command is going to write.
@@ -59,6 +61,7 @@ impl Command for ExportShown {
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let (path, is_archive) = (self.export.dir.clone(), self.export.is_archive);
         let pattern = self.pattern.as_ref().map(|pattern| pattern.text().to_owned());
+        let (wishes, force) = (self.wishes, self.force);
         let list = move |node: &Snapshot| {
             let album = node.album(self.export.album.as_deref())?;
             let listing = self.list(node, album)?;
@@ -79,12 +82,14 @@ impl Command for ExportShown {
         let watched = WatchedForOthers::find(node, Some(album.hex())).await?;
         let dir = path.clone();
         let folder = blocking(move || watched.open_export(dir)).await?;
-        let delivery = Delivery::read(node, album, path, pattern, photos_by_name).await?;
+        let order = Order { dir: path, wishes, pattern, force, wanted: photos_by_name };
+        let delivery = Delivery::begin(node, album, order).await?;
         let writer = DeliveryWriter::new(delivery.clone(), folder)?;
         let result = Box::pin(write(node, writer, listing, progress_sender)).await;
 
-        let Leftovers { deleted, not_updated } = delivery.finish(progress_sender.is_closed()).await?;
-        let with_leftovers = |report| ExportReport { deleted, not_updated, ..report };
+        let Leftovers { deleted, not_updated, not_deleted } =
+            delivery.finish(progress_sender.is_closed()).await?;
+        let with_leftovers = |report| ExportReport { deleted, not_updated, not_deleted, ..report };
         match result {
             Ok(report) => Ok(with_leftovers(report)),
             Err(failure) => match failure.reply() {

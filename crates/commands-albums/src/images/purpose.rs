@@ -14,14 +14,14 @@ use metadata::rewrite::has_outdated_words;
 use super::finished::AlbumWords;
 use commands_core::prelude::*;
 
-pub(super) const KEEP_GPS_HINT: &str =
-    "convert it to JPEG or MP4, or keep its location: without --strip-gps, or with --keep-gps";
+pub(super) const KEEP_GPS_HINT: &str = "convert it to JPEG or MP4, or keep its location: without --strip-gps, or with --keep-gps; apply also obeys the setting strip_gps";
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
 pub enum Purpose {
     /// Every file exactly as it is stored. Nothing is asked, left out or changed, since that would lose data.
     Archive,
     /// The picture as the album shows it, with its metadata. An untouched photo stays byte for byte.
+    /// Whoever strips the place means to pass the file on, so the photo is then withheld as for others.
     OwnPicture { strips_place: bool },
     /// The picture as the album shows it, with only what `metadata::rewrite::ForOthers` lists. A video has only its pictures, its
     /// sound and its date. A photo is withheld while another album covers a part of it.
@@ -50,6 +50,11 @@ impl Purpose {
 
     pub fn is_for_others(self) -> bool {
         matches!(self, Purpose::ForOthers { .. })
+    }
+
+    /// Whether a photo is left out while another album hides a part of it.
+    pub(crate) fn withholds_hidden(self) -> bool {
+        self.is_for_others() || !self.keeps_place()
     }
 
     /// What has to be overwritten while this stored file is sent. Only an MP4 or a MOV can lose its place in this way, so any other file

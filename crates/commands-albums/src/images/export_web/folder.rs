@@ -52,7 +52,7 @@ impl WebFolder {
             Failure::new(Code::Exists, message, "name another folder, or move it away")
         };
         match read_head(&page_path) {
-            Ok(head) if head.contains(&heading.mark()) => {}
+            Ok(head) if heading.owns_page(&head) => {}
             Ok(head) if head.contains(page::MARK_START) => {
                 return Err(taken(&page_path, "shows another album"));
             }

@@ -87,7 +87,7 @@ async fn export(request: ExportWeb, node: &Handle, progress_sender: &ProgressSen
             }
             entries.push(Arc::new(Entry::new(photo)));
         }
-        Ok::<_, Failure>((Heading::of(album), entries, withheld))
+        Ok::<_, Failure>((Heading::of(node, album), entries, withheld))
     };
     let (heading, mut entries, withheld) = node.read_snapshot(read_album).await??;
     entries.sort_by(|a, b| b.order().cmp(&a.order()));

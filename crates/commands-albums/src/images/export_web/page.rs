@@ -34,18 +34,28 @@ pub(super) fn files() -> Vec<(&'static str, String)> {
 pub(super) struct Heading {
     #[serde(skip)]
     id: String,
+    /// The same for the albums that it continues, whose pages it takes over.
+    #[serde(skip)]
+    former_ids: Vec<String>,
     pub name: String,
     description: Option<String>,
 }
 
 impl Heading {
-    pub(crate) fn of(album: &Album) -> Self {
+    pub(crate) fn of(node: &Snapshot, album: &Album) -> Self {
+        let former_ids = node.predecessors_of(album.id()).iter().map(|id| public_id(&id.hex())).collect();
         let description = album.description().map(str::to_owned);
-        Heading { id: public_id(&album.id().hex()), name: album.name().to_owned(), description }
+        Heading { id: public_id(&album.id().hex()), former_ids, name: album.name().to_owned(), description }
     }
 
     pub(crate) fn mark(&self) -> String {
         format!("{MARK_START}{}", self.id)
+    }
+
+    /// Whether a page that begins with this text is this album's.
+    pub(crate) fn owns_page(&self, head: &str) -> bool {
+        let mut ids = std::iter::once(&self.id).chain(&self.former_ids);
+        ids.any(|id| head.contains(&format!("{MARK_START}{id}")))
     }
 }
 

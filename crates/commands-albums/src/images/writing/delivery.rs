@@ -1,8 +1,10 @@
 //! The folder of `export --shown`, which a later export of the same album brings up to date.
 //!
 //! The home's database notes each file that such an export is about to write, with the hash of its bytes. Only a file that still has these
-//! bytes is ever replaced or deleted, and only while the photo that it was made of is kept somewhere. The notes are not in the folder,
-//! which is handed to other people. So a folder that was moved counts as somebody else's.
+//! bytes is ever replaced or deleted, and only while the photo that it was made of is kept somewhere, or was purged. The notes are not in
+//! the folder, which is handed to other people. So a folder that was moved counts as somebody else's.
+//!
+//! An export takes the place only of files of its own [`Kind`]. But a file of any kind goes once it shows what is hidden or purged.
 
 use std::path::Path;
 use std::sync::Arc;
@@ -16,6 +18,10 @@ use store::{Blobs, Db, Write};
 use super::shown::FinishedWriter;
 use super::{FolderWriter, ImageToWrite, ImageWriter, WriteOutcome};
 use crate::images::file_stamp::hash_of;
+use crate::images::finished::{FileWishes, JpegWish};
+use crate::images::purpose::Purpose;
+use commands_core::outsiders::cuts::Edits;
+use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
 
 /// The database's space. A key is the hash of the album and the folder, and then the hash of the file's name.
@@ -33,68 +39,220 @@ struct Delivered {
     photo: BlobHash,
     /// The text of `--as`.
     pattern: Option<String>,
+    /// Version 0.2.0 has noted neither this nor the picture. Its file may be a print, so it is of no export's kind.
+    kind: Option<Kind>,
+    /// The stored file that it was made of.
+    picture: Option<BlobHash>,
+}
+
+/// What makes the files of two exports unfit to stand in for each other, as a print and a picture for a message are.
+#[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
+struct Kind {
+    is_jpeg: bool,
+    long_side: Option<u32>,
+    quality: Option<u8>,
+    keeps_place: bool,
+}
+
+impl Kind {
+    fn of(wishes: FileWishes) -> Kind {
+        let JpegWish { long_side, quality } = wishes.jpeg.unwrap_or_default();
+        Kind { is_jpeg: wishes.jpeg.is_some(), long_side, quality, keeps_place: wishes.purpose.keeps_place() }
+    }
+
+    fn purpose(self) -> Purpose {
+        Purpose::of_shown(self.long_side.is_some(), Some(self.keeps_place))
+    }
+}
+
+/// What one export is to bring into a folder.
+pub(crate) struct Order {
+    pub dir: PathBuf,
+    pub wishes: FileWishes,
+    pub pattern: Option<String>,
+    /// Whether the files that it would take the place of may be of another kind.
+    pub force: bool,
+    /// Its names, each with its photo. Those that cannot be written now are among them.
+    pub wanted: BTreeMap<String, BlobHash>,
 }
 
 /// What is known of one folder, during one export.
 pub(crate) struct Delivery {
-    dir: PathBuf,
+    order: Order,
     db: Arc<Db>,
     key_start: [u8; 32],
-    pattern: Option<String>,
     /// The files of earlier exports whose photos are still kept, by their names.
     earlier: BTreeMap<String, Delivered>,
-    /// The names of this export, each with its photo. Those that cannot be written now are among them.
-    wanted: BTreeMap<String, BlobHash>,
+    /// The names of those whose place this export may take.
+    replaceable: BTreeSet<String>,
+    /// What has become of those that show what is hidden or purged.
+    withdrawn: Deletion,
     /// The names that are up to date.
     done: Mutex<BTreeSet<String>>,
 }
 
-/// The files of earlier exports that are not part of this one.
 #[derive(Default)]
+struct Deletion {
+    deleted: BTreeSet<String>,
+    stayed: BTreeSet<String>,
+}
+
+/// The files of earlier exports that are not part of this one.
 pub(crate) struct Leftovers {
     pub deleted: Vec<String>,
     pub not_updated: Vec<String>,
+    pub not_deleted: Vec<String>,
 }
 
 impl Delivery {
-    /// Reads the notes about a folder, which must exist.
-    pub(crate) async fn read(
-        node: &Handle,
-        album: AlbumId,
-        dir: PathBuf,
-        pattern: Option<String>,
-        wanted: BTreeMap<String, BlobHash>,
-    ) -> Result<Arc<Self>> {
+    /// Reads the notes about a folder, which must exist. The files that show what is hidden or purged go now, however the export
+    /// ends. Errors: `exists`, before any file is touched, if the export would take the place of one of another kind.
+    pub(crate) async fn begin(node: &Handle, album: AlbumId, order: Order) -> Result<Arc<Self>> {
         let read = move |node: &Snapshot| {
-            let true_dir = dir.canonicalize().map_err(|error| super::io_failure(&dir, error))?;
-            let key_start =
-                *blake3::hash(&[&album.0[..], true_dir.as_os_str().as_encoded_bytes()].concat()).as_bytes();
-            let rows = node
-                .db()
-                .scan(SPACE, &key_start)
-                .map_err(|error| Failure::new(Code::Damaged, error.to_string(), "run `calotype fsck`"))?;
-
-            let custody = Custody::of(node, album_here(node, album)?);
-            let notes = rows.iter().filter_map(|(_, value)| serde_json::from_slice::<Delivered>(value).ok());
-            let notes = notes.filter(|note| custody.verdict(&note.photo).exists());
-            let earlier = notes.map(|note| (note.name.clone(), note)).collect();
-            Ok(Arc::new(Delivery {
-                dir,
+            let true_dir = order.dir.canonicalize().map_err(|error| super::io_failure(&order.dir, error))?;
+            let key_of = |id: AlbumId| {
+                *blake3::hash(&[&id.0[..], true_dir.as_os_str().as_encoded_bytes()].concat()).as_bytes()
+            };
+            let mut delivery = Delivery {
+                order,
                 db: node.db().clone(),
-                key_start,
-                pattern,
-                earlier,
-                wanted,
+                key_start: key_of(album),
+                earlier: BTreeMap::new(),
+                replaceable: BTreeSet::new(),
+                withdrawn: Deletion::default(),
                 done: Mutex::default(),
-            }))
+            };
+            delivery.read_notes(node.predecessors_of(album).into_iter().map(key_of))?;
+
+            // The file of a photo that is lost may be the last of it.
+            let album = album_here(node, album)?;
+            let custody = Custody::of(node, album);
+            let purged = delivery.purged_names(node, album);
+            delivery
+                .earlier
+                .retain(|name, note| purged.contains(name) || custody.verdict(&note.photo).exists());
+
+            delivery.replaceable = delivery.find_replaceable()?;
+            delivery.withdrawn = delivery.delete(&purged | &delivery.uncovered_names(node, album))?;
+            delivery.earlier.retain(|name, _| !delivery.withdrawn.deleted.contains(name));
+            Ok(Arc::new(delivery))
         };
         node.read_snapshot(read).await?
+    }
+
+    /// An album gets a new id with a new owner, so this also moves over the notes under the keys of its former ids. Blocks.
+    fn read_notes(&mut self, former_key_starts: impl Iterator<Item = [u8; 32]>) -> Result<()> {
+        let mut moves = Vec::new();
+        for key_start in std::iter::once(self.key_start).chain(former_key_starts) {
+            let rows = self.db.scan(SPACE, &key_start).map_err(node::explain_read_error)?;
+            for (key, value) in rows {
+                let Ok(note) = serde_json::from_slice::<Delivered>(&value) else { continue };
+                let is_former = key_start != self.key_start;
+                if is_former {
+                    moves.push(Write::Delete { space: SPACE, key });
+                }
+
+                // The later album's note comes first, and counts.
+                if !self.earlier.contains_key(&note.name) {
+                    moves.extend(is_former.then(|| Write::Put {
+                        space: SPACE,
+                        key: self.key(&note.name),
+                        value,
+                    }));
+                    self.earlier.insert(note.name.clone(), note);
+                }
+            }
+        }
+        self.store(moves)
+    }
+
+    /// Adds the files of other kinds whose place this export would take to those of its own kind. That needs `--force`. Blocks.
+    fn find_replaceable(&self) -> Result<BTreeSet<String>> {
+        let Order { dir, wishes, pattern, force, wanted } = &self.order;
+        let (own_kind, other_kinds): (Vec<_>, Vec<_>) =
+            self.earlier.values().partition(|note| note.kind == Some(Kind::of(*wishes)));
+
+        let photos: BTreeSet<&BlobHash> = wanted.values().collect();
+        let is_in_the_way = |note: &&Delivered| {
+            let is_same_series =
+                note.pattern == *pattern && (pattern.is_some() || photos.contains(&note.photo));
+            is_same_series || wanted.contains_key(&note.name)
+        };
+        let in_the_way: Vec<&Delivered> = other_kinds.into_iter().filter(is_in_the_way).collect();
+
+        if !force && let Some(note) = in_the_way.iter().find(|note| self.own_hash(&note.name).is_some()) {
+            let which = match note.kind {
+                Some(_) => "an export with another format, size, quality or location",
+                None => "an export whose size and quality an older calotype has not noted",
+            };
+            let message = format!("{} is of {which}", dir.join(&note.name).display());
+            let hint = "export into another folder; --force replaces the files of that export";
+            return Err(Failure::new(Code::Exists, message, hint));
+        }
+        Ok(own_kind.into_iter().chain(in_the_way).map(|note| note.name.clone()).collect())
+    }
+
+    /// The files whose photo or edit was purged, here or before the album got a new owner.
+    fn purged_names(&self, node: &Snapshot, album: &Album) -> BTreeSet<String> {
+        let former = node.predecessors_of(album.id()).into_iter().filter_map(|id| node.engine.album(&id));
+        let albums: Vec<&Album> = std::iter::once(album).chain(former).collect();
+        let is_purged = |file: &BlobHash| {
+            albums.iter().any(|it| it.is_file_purged(file)) && album.images_of_blob(file).is_empty()
+        };
+
+        let notes = self.earlier.values();
+        let purged =
+            notes.filter(|note| is_purged(&note.photo) || note.picture.as_ref().is_some_and(is_purged));
+        purged.map(|note| note.name.clone()).collect()
+    }
+
+    /// The files that show a part which this album hides by now. Crops and the boxes of other albums count as their purpose says.
+    fn uncovered_names(&self, node: &Snapshot, album: &Album) -> BTreeSet<String> {
+        let stacks = node::stacks::current(node, album);
+        let edits = Edits::of(album);
+        let hidden = HiddenParts::in_other_albums(node, album);
+
+        let is_uncovered = |note: &&Delivered| {
+            let purpose = match note.kind {
+                _ if self.replaceable.contains(&note.name) => self.order.wishes.purpose,
+                Some(kind) => kind.purpose(),
+                // It may be a print that has all boxes.
+                None => return false,
+            };
+            let picture = note.picture.unwrap_or(note.photo);
+            let uncovered = edits.uncovered_by(&stacks, note.photo, edits.lineage(picture).as_ref());
+
+            uncovered.is_some_and(|it| it.hides || purpose.is_for_others())
+                || (purpose.withholds_hidden() && hidden.withheld_by(picture, note.photo).is_some())
+        };
+        self.earlier.values().filter(is_uncovered).map(|note| note.name.clone()).collect()
+    }
+
+    /// Deletes those of these files that nobody has changed, and forgets them. Blocks.
+    fn delete(&self, names: impl IntoIterator<Item = String>) -> Result<Deletion> {
+        // The file was made of a photo that is kept, or whose purge somebody has confirmed. It has just been read to see that
+        // nobody has put any work into it.
+        let permit = Permit::because(DeletingReason::NoOriginal);
+
+        let mut deletion = Deletion::default();
+        for name in names {
+            let path = self.order.dir.join(&name);
+            if self.own_hash(&name).is_some() && permit.remove_file(&path).is_ok() {
+                deletion.deleted.insert(name);
+            } else if path.exists() {
+                deletion.stayed.insert(name);
+            }
+        }
+
+        let forget = |name: &String| Write::Delete { space: SPACE, key: self.key(name) };
+        self.store(deletion.deleted.iter().map(forget).collect())?;
+        Ok(deletion)
     }
 
     /// The hash of this file, if an earlier export has written it and nobody has changed it since. Blocks.
     fn own_hash(&self, name: &str) -> Option<BlobHash> {
         let note = self.earlier.get(name)?;
-        hash_of_file(&self.dir.join(name))
+        hash_of_file(&self.order.dir.join(name))
             .filter(|hash| *hash == note.bytes_hash || Some(*hash) == note.earlier_hash)
     }
 
@@ -106,27 +264,33 @@ impl Delivery {
     /// replace. A name that somebody else's file has gets no note, even if that has the same bytes. Blocks.
     fn announce<'a>(
         &self,
-        files: impl Iterator<Item = (&'a String, BlobHash)>,
+        files: impl Iterator<Item = (&'a ImageToWrite, BlobHash)>,
     ) -> Result<BTreeSet<&'a String>> {
         let (mut writes, mut replaced) = (Vec::new(), BTreeSet::new());
-        for (name, bytes_hash) in files {
+        for (image, bytes_hash) in files {
+            let name = &image.file.name;
             let earlier_hash = self.own_hash(name);
-            let is_free = self.dir.join(name).symlink_metadata().is_err();
-            let Some(photo) = self.wanted.get(name).copied().filter(|_| is_free || earlier_hash.is_some())
+            let is_free = self.order.dir.join(name).symlink_metadata().is_err();
+            let Some(photo) =
+                self.order.wanted.get(name).copied().filter(|_| is_free || earlier_hash.is_some())
             else {
                 continue;
             };
-            if earlier_hash == Some(bytes_hash) && self.earlier[name].photo == photo {
-                continue;
-            }
 
             let note = Delivered {
                 name: name.clone(),
                 bytes_hash,
                 earlier_hash,
                 photo,
-                pattern: self.pattern.clone(),
+                pattern: self.order.pattern.clone(),
+                kind: Some(Kind::of(self.order.wishes)),
+                picture: Some(image.hash),
             };
+            let is_noted = |earlier: &Delivered| Delivered { earlier_hash, ..earlier.clone() } == note;
+            if earlier_hash == Some(bytes_hash) && self.earlier.get(name).is_some_and(is_noted) {
+                continue;
+            }
+
             let value = serde_json::to_vec(&note).expect("plain data has a JSON text");
             writes.push(Write::Put { space: SPACE, key: self.key(name), value });
             replaced.extend(earlier_hash.map(|_| name));
@@ -150,48 +314,47 @@ impl Delivery {
 
     /// The files of earlier exports that this one has taken the place of: those of the same pattern beyond its last number, those of a
     /// photo that has another name now, and all of a pattern that had just the same photos. The others are other deliveries, and stay.
-    fn outdated_names(&self) -> BTreeSet<&String> {
-        let ending = |name: &str| Path::new(name).extension().map(std::ffi::OsStr::to_ascii_lowercase);
+    fn outdated_names(&self) -> Vec<String> {
+        let Order { pattern, wanted, .. } = &self.order;
         let done = self.done.lock();
-        let written: BTreeSet<_> = done.iter().map(|name| (self.wanted.get(name), ending(name))).collect();
+        let written: BTreeSet<&BlobHash> = done.iter().filter_map(|name| wanted.get(name)).collect();
+        let notes = self.earlier.values().filter(|note| self.replaceable.contains(&note.name));
 
         let mut by_pattern: BTreeMap<_, BTreeSet<_>> = BTreeMap::new();
-        for note in self.earlier.values() {
-            by_pattern.entry(&note.pattern).or_default().insert((Some(&note.photo), ending(&note.name)));
+        for note in notes.clone() {
+            by_pattern.entry(&note.pattern).or_default().insert(&note.photo);
         }
         by_pattern.retain(|_, photos| *photos == written);
 
         // An export that has written nothing, as after a mistyped tag, takes the place of nothing.
-        let is_outdated = |note: &&Delivered| match &self.pattern {
-            _ if self.wanted.contains_key(&note.name) => false,
-            _ if note.pattern != self.pattern => by_pattern.contains_key(&note.pattern),
+        let is_outdated = |note: &&Delivered| match pattern {
+            _ if wanted.contains_key(&note.name) => false,
+            _ if note.pattern != *pattern => by_pattern.contains_key(&note.pattern),
             Some(_) => !done.is_empty(),
-            None => written.contains(&(Some(&note.photo), ending(&note.name))),
+            None => written.contains(&note.photo),
         };
-        self.earlier.values().filter(is_outdated).map(|note| &note.name).collect()
+        notes.filter(is_outdated).map(|note| note.name.clone()).collect()
     }
 
     /// Deletes the outdated files, unless the export was stopped.
     pub(crate) async fn finish(self: Arc<Self>, was_stopped: bool) -> Result<Leftovers> {
         blocking(move || {
-            let outdated = if was_stopped { BTreeSet::new() } else { self.outdated_names() };
-            // The file was made of a photo that is kept, and has just been read to see that nobody has put any work into it.
-            let permit = Permit::because(DeletingReason::NoOriginal);
-            let delete =
-                |name: &str| self.own_hash(name).is_some() && permit.remove_file(self.dir.join(name)).is_ok();
+            let outdated = if was_stopped { Vec::new() } else { self.outdated_names() };
+            let mut deleted = self.delete(outdated)?.deleted;
 
-            let mut leftovers = Leftovers::default();
-            for name in self.earlier.keys().filter(|name| !self.wanted.contains_key(*name)) {
-                if outdated.contains(name) && delete(name) {
-                    leftovers.deleted.push(name.clone());
-                } else if self.dir.join(name).exists() {
-                    leftovers.not_updated.push(name.clone());
-                }
-            }
+            // A file that has been written anew under its name is not missed.
+            deleted.extend(self.withdrawn.deleted.difference(&self.done.lock()).cloned());
 
-            let forget = |name: &String| Write::Delete { space: SPACE, key: self.key(name) };
-            self.store(leftovers.deleted.iter().map(forget).collect())?;
-            Ok(leftovers)
+            let not_deleted = &self.withdrawn.stayed;
+            let is_left = |name: &&String| {
+                let is_named_already = self.order.wanted.contains_key(*name) || not_deleted.contains(*name);
+                !is_named_already && self.order.dir.join(name).exists()
+            };
+            Ok(Leftovers {
+                deleted: deleted.into_iter().collect(),
+                not_updated: self.earlier.keys().filter(is_left).cloned().collect(),
+                not_deleted: not_deleted.iter().cloned().collect(),
+            })
         })
         .await
     }
@@ -213,7 +376,7 @@ pub(crate) struct DeliveryWriter {
 impl DeliveryWriter {
     pub(crate) fn new(delivery: Arc<Delivery>, careful: FolderWriter) -> Result<Self> {
         let force = true;
-        let forcing = FolderWriter::open(delivery.dir.clone(), force)?;
+        let forcing = FolderWriter::open(delivery.order.dir.clone(), force)?;
         Ok(DeliveryWriter { delivery, careful, forcing })
     }
 }
@@ -222,7 +385,7 @@ impl FinishedWriter for DeliveryWriter {
     fn write_finished(&mut self, image: &ImageToWrite, bytes: &[u8]) -> Result<WriteOutcome> {
         let name = &image.file.name;
         let replaced =
-            self.delivery.announce([(name, BlobHash(*blake3::hash(bytes).as_bytes()))].into_iter())?;
+            self.delivery.announce([(image, BlobHash(*blake3::hash(bytes).as_bytes()))].into_iter())?;
 
         let writer = if replaced.is_empty() { &mut self.careful } else { &mut self.forcing };
         let outcome = writer.write_finished(image, bytes)?;
@@ -233,8 +396,7 @@ impl FinishedWriter for DeliveryWriter {
 
 impl ImageWriter for DeliveryWriter {
     fn write_group(&mut self, blobs: &Blobs, images: &[ImageToWrite]) -> Result<Vec<WriteOutcome>> {
-        let replaced =
-            self.delivery.announce(images.iter().map(|image| (&image.file.name, image.written_hash)))?;
+        let replaced = self.delivery.announce(images.iter().map(|image| (image, image.written_hash)))?;
 
         let mut outcomes = self.careful.write_group(blobs, images)?;
         for (image, outcome) in images.iter().zip(&mut outcomes) {

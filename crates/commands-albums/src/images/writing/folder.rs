@@ -25,13 +25,21 @@ pub(crate) struct FolderWriter {
     subfolders: BTreeSet<PathBuf>,
     /// The images that an earlier export has written under their former names, by the names that they have now.
     formerly_named: BTreeSet<String>,
+    /// The albums that the exported one continues. Their sidecars count as its own.
+    former_albums: Vec<AlbumId>,
 }
 
 impl FolderWriter {
     /// Creates the folder if it does not exist.
     pub(crate) fn open(dir: PathBuf, force: bool) -> Result<Self> {
         create_folder(&dir)?;
-        Ok(Self { dir, force, subfolders: BTreeSet::new(), formerly_named: BTreeSet::new() })
+        Ok(Self {
+            dir,
+            force,
+            subfolders: BTreeSet::new(),
+            formerly_named: BTreeSet::new(),
+            former_albums: Vec::new(),
+        })
     }
 
     /// As [`FolderWriter::open`], for `export`. A folder that has nothing else gets a label, so that imports leave it out.
@@ -44,6 +52,10 @@ impl FolderWriter {
             let _ = platform::disk::set_label(&writer.dir, node::images::import::EXPORT_LABEL);
         }
         Ok(writer)
+    }
+
+    pub(crate) fn continuing(self, former_albums: Vec<AlbumId>) -> Self {
+        Self { former_albums, ..self }
     }
 
     fn create_folder_of(&mut self, file: &Path) -> Result<()> {
@@ -180,7 +192,8 @@ impl ImageWriter for FolderWriter {
             }
             // That of an earlier export is brought up to date, but not if another program has put its work into it.
             let replaces = there.is_some_and(|bytes| {
-                super::sidecars::is_of_earlier_export(&image.album, &image.hash, &bytes)
+                let mut albums = std::iter::once(&image.album).chain(&self.former_albums);
+                albums.any(|album| super::sidecars::is_of_earlier_export(album, &image.hash, &bytes))
             });
             let begun = Destination::new(&path, replaces).begin_with(sidecar.text.as_bytes());
             unnamed.push((sidecar.name, path, begun));

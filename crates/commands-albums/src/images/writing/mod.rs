@@ -21,7 +21,7 @@ use store::{BlobError, Blobs};
 
 pub(crate) use self::archive::ArchiveWriter;
 pub use self::archive::archive_time;
-pub(crate) use self::delivery::{Delivery, DeliveryWriter, Leftovers};
+pub(crate) use self::delivery::{Delivery, DeliveryWriter, Leftovers, Order};
 pub(crate) use self::folder::FolderWriter;
 pub(super) use self::folder::io_failure;
 pub use self::folder::{create_folder, file_time};

@@ -33,10 +33,8 @@ pub fn finished_images(
     let edits = Edits::of(album);
     let hidden = HiddenParts::in_other_albums(node, album);
     let check_for_others = |picture: BlobHash, photo: &ImageView| {
-        if let Some(edit) = edits.undone_by(stacks, photo.image.hash, edits.lineage(picture).as_ref()) {
-            return Err(edits.refusal(&photo.name, edit));
-        }
-        hidden.withheld_by(picture, photo.image.hash).map_or(Ok(()), |uncovered| Err(uncovered.withholding()))
+        let undone = edits.undone_by(stacks, photo.image.hash, edits.lineage(picture).as_ref());
+        undone.map_or(Ok(()), |edit| Err(edits.refusal(&photo.name, edit)))
     };
 
     let with_newest_date = |mut view: ImageView| {
@@ -56,6 +54,11 @@ pub fn finished_images(
             Finishing::file_name(finishing.as_ref().unwrap_or(&None).as_ref(), &picture.image, &named.image);
 
         if is_wanted {
+            if wishes.purpose.withholds_hidden()
+                && let Some(uncovered) = hidden.withheld_by(picture.image.hash, photo.image.hash)
+            {
+                finishing = Err(uncovered.withholding());
+            }
             if wishes.purpose.is_for_others() {
                 finishing = check_for_others(picture.image.hash, photo).and(finishing);
             } else if wishes.purpose != Purpose::Archive && named.image.version.is_some() {
