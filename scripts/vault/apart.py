@@ -52,8 +52,8 @@ class Story:
         (self.world / "words").write_text(self.alice.register())
         self.alice("create-album", ALBUM)
         self.alice("add-image", *(self.photos[name] for name in ("lake.jpg", "blurred.jpg", "passport.jpg")))
-        self.alice("add-vault", self.storage.place(self.alice), *self.storage.secret_flags)
-        self.link = self.alice("invite", "--link", "--uses", "2")["link"]
+        self.alice("add-vault", self.storage.place(self.alice), *self.storage.secret_flags, "--share")
+        self.link = self.alice("invite", "--link", "--uses", "2", "--yes")["link"]
 
     def join(self) -> None:
         """Bob and Carol see the album at once; what Bob adds goes in after Alice has been on"""

@@ -121,9 +121,9 @@ class Bench:
         self.place = self.minio.place_at(port)
         self.alice("add-image", self.source)
         with self.alice.up() as node:
-            took = seconds(lambda: (self.alice("add-vault", self.place, *self.minio.secret_flags), self.alice.sync()))
+            took = seconds(lambda: (self.alice("add-vault", self.place, *self.minio.secret_flags, "--share"), self.alice.sync()))
             self.requests = self.alice("status")["vaults"][0]["requests"]
-            self.link = self.alice("invite", "--link")["link"]
+            self.link = self.alice("invite", "--link", "--yes")["link"]
             self.peaks.append(peak_mb(node))
         return took
 
@@ -164,8 +164,8 @@ class Bench:
         """The place is tried before the line is narrowed, as that would weigh little among 2,000 photos."""
         count = len(make_photos(self.source, self.scaled(100), *CAMERA))
         self.place = self.minio.place_at(self.line.port)
-        self.alice("add-vault", self.place, *self.minio.secret_flags)
-        self.link = self.alice("invite", "--link")["link"]
+        self.alice("add-vault", self.place, *self.minio.secret_flags, "--share")
+        self.link = self.alice("invite", "--link", "--yes")["link"]
         self.line.rate = 5e6 / 8
         for way, took in ("up", seconds(lambda: (self.alice("add-image", self.source), self.alice.sync()))), ("down", self.fetch()):
             yield f"{count} photos on 5 Mbit/s, {way}", f"{size_of(self.source) / took / self.line.rate:.2f} × the line", "≥ 0.9 ×"

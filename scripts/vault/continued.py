@@ -96,7 +96,7 @@ class Story:
         self.place = self.storage.place(self.alice)
         self.alice("create-album", "trip")
         self.alice("add-image", *self.first)
-        self.alice("add-vault", self.place, *self.storage.secret_flags, "--name", "attic")
+        self.alice("add-vault", self.place, *self.storage.secret_flags, "--name", "attic", "--share")
         self.bob = self.let_in("bob")
 
     def register(self, name: str) -> Machine:
@@ -106,7 +106,7 @@ class Story:
 
     def let_in(self, name: str) -> Machine:
         guest = self.register(name)
-        guest("join", self.alice("invite", "--link")["link"], "--vault", self.place)
+        guest("join", self.alice("invite", "--link", "--yes")["link"], "--vault", self.place)
         self.alice.sync()
         guest.sync()
         return guest
@@ -217,7 +217,7 @@ class Story:
         # His own central does not know her. With one that is away, her name is looked up in his albums.
         with socket.socket() as nobody_listens:
             nobody_listens.bind(("127.0.0.1", 0))
-            bob("--central", f"127.0.0.1:{nobody_listens.getsockname()[1]}", "add-user", "alice")
+            bob("--central", f"127.0.0.1:{nobody_listens.getsockname()[1]}", "add-user", "alice", "--yes")
         bob.sync()
 
         # A recovery reads the vaults that are nearer to the top first.

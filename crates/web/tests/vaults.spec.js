@@ -9,6 +9,7 @@ import { join } from "node:path";
 import { Album } from "./harness/albums.js";
 import { MARKUP, PASSWORD, checkAccessible, expect, newFolder, shot, test } from "./harness/index.js";
 import { inWorld } from "./harness/world.js";
+import { minio } from "./published/spaces.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
 /** @typedef {import("./harness/members.js").Member} Member */
@@ -282,4 +283,46 @@ test("a link shows the album while its maker is off", async ({ page, open, newPa
   await open(guest, `#/album/${album.id}/storage`);
   await expect(page.getByRole("list", { name: "Who has read it" })).toContainText("alice");
   await shot(page, "vault-readers");
+});
+
+test("a vault's secret is shared from its menu, and then each newcomer is asked about @desktop", async ({ page, open, newHome }) => {
+  const [bucket, owner] = [await minio(), await newHome()];
+  await register(owner);
+  const album = await Album.make(owner, { name: "Lake", photos: 1 });
+  const secretFile = bucket.words.at(-1);
+  await album.run(owner, "add-vault", "s3://photos/lake", "--endpoint", bucket.endpoint, "--secret-file", secretFile, "--name", "cloud");
+
+  const vaults = page.getByRole("region", { name: "Vaults" });
+  await open(owner, `#/album/${album.id}/storage`);
+  await expect(vaults).toContainText("No other member is told of it.");
+  await chooseInMenu(page, "Share with the members");
+  await expect(page.getByRole("dialog")).toContainText("every member gets the secret");
+  await press(page, "Share the vault");
+  await expect(vaults).toContainText("Shared with this album’s members.");
+
+  const question = page.getByRole("dialog", { name: "Give them the vault’s secret too?" });
+  await open(owner, `#/album/${album.id}/members`);
+  await page.getByRole("button", { name: "Invite" }).click();
+  await page.getByLabel("A link instead").check();
+  await page.getByRole("dialog").getByRole("button", { name: "Invite" }).click();
+  await expect(question).toContainText("Every member of Lake gets the secret of the vault cloud.");
+  expect((await owner.run("invites")).invites).toEqual([]);
+  await press(question, "Let them in anyway");
+  await expect(page.getByText(/^calotype:/)).toBeVisible();
+  await press(page, "Done");
+
+  await open(owner, "#/account");
+  await press(page, "Add a person");
+  const form = page.getByRole("dialog", { name: "Add a person" });
+  await form.getByLabel("Name").fill(`Mia ${owner.name}`);
+  await form.getByLabel("Lake").check();
+  await press(form, "Show the code");
+  await press(question, "Cancel");
+  await expect(form.getByRole("alert")).toContainText("Nothing was shared.");
+  expect((await owner.run("household")).people).toEqual([]);
+
+  await press(form, "Show the code");
+  await press(question, "Let them in anyway");
+  await expect(page.getByRole("img", { name: "QR code of the link" })).toBeVisible({ timeout: 60_000 });
+  await bucket.stop();
 });

@@ -4,6 +4,7 @@ use std::path::PathBuf;
 
 use commands::api::Feeders;
 use commands::api::{AddUser, HouseholdAction, HouseholdArguments, Reply, Request, Result};
+use commands::api::{CredentialList, ListCredentials};
 use commands::control::Control;
 use commands::host::Host;
 use commands::ui::{Meter, Paint, Ui, render_reply};
@@ -62,6 +63,10 @@ async fn carry_out(
         HouseholdAction::Add { name, also } => {
             // Never the current album, which may be the user's own camera.
             let albums: Vec<String> = invocation.flags.album.iter().cloned().chain(also).collect();
+            if !may_give_credentials(&albums, &host.control, ui).await? {
+                ui.print_message("nothing was changed\n");
+                return Ok(None);
+            }
             for album in &albums {
                 let grant = AddUser { album: Some(album.clone()), ..AddUser::new(name.join(" ")) };
                 if !may_share(&grant.into(), &host.control, ui).await? {
@@ -117,6 +122,19 @@ async fn remove(
     let removed = removal.finish(backup, |progress| meter.update(progress)).await;
     meter.clear();
     Ok(Some(Reply::new(removed?)))
+}
+
+/// Asks before the new person gets the credentials of vaults. The node would ask only after their home is made.
+async fn may_give_credentials(albums: &[String], control: &Control, ui: &Ui) -> Result<bool> {
+    let listing = ListCredentials { albums: albums.iter().cloned().map(Some).collect(), user: None };
+    let list = control.get(listing).await?;
+    if list.shared.is_empty() {
+        return Ok(true);
+    }
+
+    let warning = list.warning_text();
+    let what_happens = warning.lines().next().unwrap_or_default();
+    question::is_agreed(warning.clone(), CredentialList::PROMPT, what_happens, ui).await
 }
 
 /// Names the phones that add to an album, and asks a person whether to go on. The node cannot ask that in time, since the new

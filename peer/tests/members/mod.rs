@@ -41,6 +41,7 @@ mod swarm;
 mod thefts;
 mod true_reports;
 mod vault_bad_days;
+mod vault_credentials;
 mod vault_library;
 pub(crate) mod vaults;
 mod verdict;

@@ -157,13 +157,15 @@ fn members_get_the_secret_only_for_an_album_that_is_shared_and_then_its_successo
     assert_eq!(added["shared"], false);
     assert!(!bob_knows("first-secret"));
 
-    assert_eq!(use_secret("second-secret")["told_albums"], json!([]));
+    assert_eq!(use_secret("second-secret")["albums_with_old_secret"], json!([]));
     assert!(!bob_knows("second-secret"));
 
     alice.ok(&["add-vault", &share.address, "--share", "--album", "holidays"]);
     assert!(bob_knows("second-secret"));
 
-    assert_eq!(use_secret("third-secret")["told_albums"], json!(["holidays"]));
+    assert_eq!(use_secret("third-secret")["albums_with_old_secret"], json!(["holidays"]));
+    assert!(!bob_knows("third-secret"));
+    alice.ok(&["add-vault", &share.address, "--share", "--album", "holidays"]);
     assert!(bob_knows("third-secret"));
 
     // With all of the storage in his hands, he still reads only the album that he is in.

@@ -32,6 +32,8 @@ pub struct Request {
 pub struct Agreed {
     /// To share an album that phones or watched folders add to.
     pub sharing: Consent,
+    /// To let somebody into an album whose members get the credentials of a vault.
+    pub credentials: Consent,
     /// To show what a crop or a `hide` has left out.
     pub uncovering: Consent,
     /// To go on although `--match` may select more than was meant.
@@ -91,6 +93,7 @@ impl Request {
     pub fn agreed_to(mut self) -> Self {
         self.agreed = Agreed {
             sharing: Consent::All,
+            credentials: Consent::All,
             uncovering: Consent::All,
             selecting: Consent::All,
             admitting: vec![Consent::All],

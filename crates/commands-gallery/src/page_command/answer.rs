@@ -8,6 +8,7 @@ use commands_core::changes::effects::{Effect, LogEntry, effects_text, inherited_
 use commands_core::command::Agreed;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
+use commands_members::vaults::credentials::CredentialList;
 use commands_upkeep::history::log::History;
 
 /// Most images that an entry of the history shows.
@@ -47,21 +48,31 @@ impl PageAnswer {
     }
 
     /// The node's question whether the command may reveal something. After a yes, the page sends the command again with `agreed`.
-    /// Without `uncovered` photos and `doubts`, the question is about the phones and folders that add to the album.
+    /// Without `uncovered`, `doubts` and `credentials`, the question is about the phones and folders that add to the album.
     pub(super) fn question_in(failure: &Failure) -> Option<Self> {
-        let Question { confirmed, uncovered, doubts, .. } = Question::<Request>::of(failure)?;
+        let Question { confirmed, uncovered, doubts, facts, .. } = Question::<Request>::of(failure)?;
         if confirmed.agreed == Agreed::default() {
             return None;
         }
 
         let mut answer = Self::question(&confirmed.agreed, uncovered);
         answer.0.insert("doubts".to_owned(), json!(doubts));
+        if let Some(list) = facts.as_ref().and_then(Reply::get::<CredentialList>) {
+            answer.0.insert("credentials".to_owned(), json!(list.shared));
+        }
         Some(answer)
     }
 
     pub fn question(agreed: &Agreed, uncovered: &[UncoveredPhoto]) -> Self {
         let keys = [("agreed".to_owned(), json!(agreed)), ("uncovered".to_owned(), json!(uncovered))];
         PageAnswer(Map::from_iter(keys))
+    }
+
+    /// The question whether a new member may get these credentials.
+    pub fn about_credentials(agreed: &Agreed, list: &CredentialList) -> Self {
+        let mut answer = Self::question(agreed, &[]);
+        answer.0.insert("credentials".to_owned(), json!(list.shared));
+        answer
     }
 
     /// The failure, with only what the page gets of the part that was done. A question for a terminal is dropped.

@@ -292,7 +292,7 @@ impl Membership {
         }
         if !self.vaults.is_empty() {
             page.notes += &format!(
-                "{user} reads nothing new in the vault {}, but may still delete it: take their access away, or give \0/addVault new credentials\n",
+                "{user} reads nothing new in the vault {}, but may still delete it: take their access away, or give \0/addVault new credentials and --share\n",
                 human::list_names(&self.vaults, 3)
             );
         }

@@ -9,7 +9,8 @@ use node::vaults::{Choices, Library, Place, Search, Site, choose, shared_vaults}
 use remote::Credentials;
 use vault::LibraryMarker;
 
-use super::add_vault::{closed_note, facts_of, open_closed_files, vault_name};
+use super::add_vault::{closed_note, open_closed_files, vault_name};
+use super::credentials::has_login_of;
 use super::for_household;
 use super::reaching::{self, NamesPlace};
 use super::second_place::SecondPlace;
@@ -44,8 +45,10 @@ pub struct AddedLibrary {
     pub bytes: u64,
     /// Whether the secret was replaced.
     pub new_secret: bool,
-    /// The albums whose members had the old secret, and get the new one.
+    /// Always empty: members get a secret only by `--share`.
     pub told_albums: Vec<String>,
+    /// The albums whose members still have the old secret.
+    pub albums_with_old_secret: Vec<String>,
     /// The place where this machine looked for it before.
     pub moved_from: Option<String>,
     /// How many log files were not written for this machine.
@@ -165,8 +168,8 @@ impl NamesPlace for AddLibrary {
             }
         }
 
-        let told_albums = match &old_credentials {
-            Some(old_credentials) => replace_shared_secret(node, &library, old_credentials).await?,
+        let albums_with_old_secret = match old_credentials.clone() {
+            Some(old_credentials) => albums_sharing(node, &library, old_credentials).await?,
             None => Vec::new(),
         };
 
@@ -199,7 +202,8 @@ impl NamesPlace for AddLibrary {
             albums: vaults.len() as u64,
             bytes,
             new_secret,
-            told_albums,
+            told_albums: Vec::new(),
+            albums_with_old_secret,
             moved_from,
             closed: closed_files + closed_albums,
             household,
@@ -296,41 +300,23 @@ async fn update_choices(
     Ok(())
 }
 
-/// Gives the new secret to the members who had the old one, and to nobody else. Returns the names of their albums.
-async fn replace_shared_secret(node: &Handle, library: &Library, old: &Credentials) -> Result<Vec<String>> {
-    // Only the vaults that this machine uses: anybody who knows the old secret could state a further one with it.
-    let used: Vec<(AlbumId, VaultId, Place)> =
-        vaults_in(node, library).iter().map(|vault| (vault.album(), vault.id, vault.place())).collect();
+/// The names of the albums whose members have this login to their vault in the library.
+async fn albums_sharing(node: &Handle, library: &Library, login: Credentials) -> Result<Vec<String>> {
+    let vaults = vaults_in(node, library);
+    let find_names = move |node: &mut Node| {
+        let mut names = Vec::new();
+        for vault in vaults {
+            let Some(album) = node.engine.album(&vault.album()) else { continue };
+            let place = Place { credentials: login.clone(), ..vault.place() };
 
-    let mut told_albums = Vec::new();
-    for (album_id, id, place) in used {
-        let old = old.clone();
-        let tell = move |node: &mut Node| {
-            let album = album_here(node, album_id)?;
-            let Some(fact) = shared_vaults(album).remove(&id) else { return Ok(None) };
-
-            let stated = Place::stated(&fact.address, &fact.credentials);
-            let has_old_secret = stated.is_some_and(|stated| stated.credentials.is_same_login(&old));
-            if !has_old_secret || node.my_role(album) < Role::Curator {
-                return Ok(None);
+            if shared_vaults(album).get(&vault.id).is_some_and(|fact| has_login_of(fact, &place)) {
+                names.push(album.name().to_owned());
             }
-
-            let name = album.name().to_owned();
-            let removes = facts_of(album, id);
-            let new_fact = crdt::vault::Vault { credentials: place.to_state().1, at: clock_ms(), ..fact };
-            let durable =
-                edit_by(node, Origin::Person, album_id, vec![Fact::Vault(Box::new(new_fact))], removes)?;
-            Ok::<_, Failure>(Some((name, durable)))
-        };
-
-        if let Some((name, durable)) = node.with(tell).await?? {
-            wait_until_stored(durable).await?;
-            told_albums.push(name);
         }
-    }
-
-    told_albums.sort();
-    Ok(told_albums)
+        names.sort();
+        names
+    };
+    node.with(find_names).await
 }
 
 impl Show for AddedLibrary {
@@ -367,10 +353,10 @@ impl Show for AddedLibrary {
         }
         if self.new_secret {
             out += "all of them use the new secret\n";
-            if !self.told_albums.is_empty() {
+            if !self.albums_with_old_secret.is_empty() {
                 notes += &format!(
-                    "the members of {} get it too; keep the old one working until \0/vaults shows that they have it\n",
-                    human::list_names(&self.told_albums, 5)
+                    "the members of {} still have the old one; \0/addVault PLACE --share gives the new one to those of one album\n",
+                    human::list_names(&self.albums_with_old_secret, 5)
                 );
             }
             notes += "type this command on your other computers too\n";

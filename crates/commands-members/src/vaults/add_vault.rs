@@ -11,6 +11,7 @@ use remote::Credentials;
 
 use super::PlaceFlags;
 use super::add_library::AddLibrary;
+use super::credentials::{has_login_of, place_for_members};
 use super::reaching::{self, CertificateFlag, NamesPlace};
 use commands_core::common::password::{own_account, unseal_root_key, with_password};
 use commands_core::common::safety::SafetyCaution;
@@ -25,22 +26,22 @@ use commands_core::prelude::*;
 /// With --all-albums, each album gets its own folder in PLACE. This includes later albums, and those of your household. No
 /// other member is told about these vaults.
 ///
-/// Without --all-albums, the vault is for this album, and members receive each other's photos through it without being
-/// online at the same time. If you are a curator, all members receive the address and the credentials, and their computers
-/// use a bucket or a share automatically. For a folder, an http address or an address in a private network, each member
-/// must run this command too.
+/// Without --all-albums, the vault is for this album. The address and the credentials of a bucket or a share stay on this
+/// computer, unless a curator adds --share. All members then receive them, also later ones, and get each other's photos
+/// through the vault without being online at the same time. New credentials need --share again. To use a folder, an http
+/// address or an address in a private network, each member must run this command too.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype add-vault /media/usb/photos --all-albums
   calotype add-vault s3://family/trip --endpoint https://s3.example.org --secret-file key
-  /addVault https://cloud.example.org/dav/trip --secret-file login --name cloud")]
+  /addVault https://cloud.example.org/dav/trip --secret-file login --name cloud --share")]
 pub struct Arguments {
     /// A folder, s3://BUCKET/FOLDER, or the address of a WebDAV share
     pub place: String,
     /// Protect all albums, including later ones
     #[arg(long)]
     pub all_albums: bool,
-    /// Give this album's members the credentials of a location that has vaults for all your albums
+    /// Give the address and the credentials to all members of this album, also to later ones
     #[arg(long, conflicts_with = "all_albums")]
     pub share: bool,
     /// Name of the vault (default: folder, s3 or webdav)
@@ -87,7 +88,7 @@ pub struct AddVault {
     pub name: Option<String>,
     pub previews_only: bool,
     pub with_originals: bool,
-    /// Whether the members may get the secret of a place that has all albums.
+    /// Whether the members may get the address and the credentials.
     pub share: bool,
     /// The account's password, for log files that were not written for this machine.
     pub password: Option<Secret>,
@@ -119,6 +120,9 @@ pub struct AddedVault {
     pub created: bool,
     /// Whether the album tells all members of it.
     pub shared: bool,
+    /// Whether the members know it by other credentials, or by another address, than this computer.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub own_credentials: bool,
     /// The place where this machine looked for it before.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub moved_from: Option<String>,
@@ -234,24 +238,20 @@ impl NamesPlace for AddVault {
         let libraries = node.vaults.libraries();
         if !place.credentials.has_login() {
             let stated = shared.values().filter_map(|it| Place::stated(&it.address, &it.credentials));
-            let mut known = stated.chain(node.vaults.of(album).into_iter().map(|it| it.place()));
+            let own = node.vaults.of(album).into_iter().map(|it| it.place());
+
+            // Whoever shares means the credentials that they use themselves.
+            let known: Vec<Place> =
+                if share { own.chain(stated).collect() } else { stated.chain(own).collect() };
             let library = libraries.iter().find(|library| library.place.address.contains(&place.address));
             let addresses = [place.address.clone(), place.continued_for(album).address];
-            let found = match (known.find(|it| addresses.contains(&it.address)), library) {
+            let found = match (known.into_iter().find(|it| addresses.contains(&it.address)), library) {
                 (Some(known), _) => known.credentials,
                 (None, Some(library)) => library.place.credentials.clone(),
                 (None, None) => Credentials::find(&place.address.to_string(), None, |_| None)?,
             };
             place.credentials = place.credentials.or_known(&found);
         }
-
-        // Whoever has a library's secret can delete all albums, so it goes to members only if the user says so.
-        let is_secret_of_library = !place.is_folder()
-            && libraries.iter().any(|library| {
-                library.place.address.contains(&place.address)
-                    && library.place.credentials.is_same_login(&place.credentials)
-            });
-        let may_tell = share || !is_secret_of_library;
 
         let (place, continued_id) = Box::pin(super::continued::find_place(node, album, place)).await?;
         let others = super::statuses(node, album).await?;
@@ -274,9 +274,14 @@ impl NamesPlace for AddVault {
             open_closed_files(node, &[vault], password).await?;
         }
 
+        let own_place = place.clone();
         let tell_members = move |node: &mut Node| {
             let album = album_here(node, album)?;
-            let (old, (address, credentials)) = (shared_vaults(album).remove(&id), place.to_state());
+            let old = shared_vaults(album).remove(&id);
+            let told = place_for_members(&place, old.as_ref(), share);
+            let stated = told.or(old.clone().map(|old| (old.address, old.credentials)));
+            let Some((address, credentials)) = stated else { return Ok(None) };
+
             let mut new =
                 crdt::vault::Vault { id, name: own_name, address, credentials, previews_only, at: 0 };
             if let Some(old) = old.clone() {
@@ -285,22 +290,24 @@ impl NamesPlace for AddVault {
                     previews_only || (old.previews_only && !with_originals),
                     old.at,
                 );
-                // A copy on a stick, or this machine's own way to the storage, is of no use to the others.
-                if new.address != old.address && !place.address.is_public() {
-                    (new.address, new.credentials) = (old.address, old.credentials);
-                }
             }
-            let album_name = album.name().to_owned();
-            if !may_tell || node.my_role(album) < Role::Curator || old.as_ref() == Some(&new) {
-                return Ok((album_name, old.is_some(), None));
+            if node.my_role(album) < Role::Curator || old.as_ref() == Some(&new) {
+                return Ok(None);
             }
             let (fact, removes) =
                 (Fact::Vault(Box::new(crdt::vault::Vault { at: clock_ms(), ..new })), facts_of(album, id));
             let album = album.id();
-            Ok::<_, Failure>((album_name, true, edit_by(node, Origin::Person, album, vec![fact], removes)?))
+            edit_by(node, Origin::Person, album, vec![fact], removes)
         };
-        let (album_name, shared, durable) = node.with(tell_members).await??;
+        let durable = node.with(tell_members).await??;
         wait_until_stored(durable).await?;
+
+        let read = move |node: &mut Node| {
+            album_here(node, album).map(|album| (album.name().to_owned(), shared_vaults(album).remove(&id)))
+        };
+        let (album_name, fact) = node.with(read).await??;
+        let shared = fact.is_some();
+        let own_credentials = !own_place.is_folder() && fact.is_some_and(|it| !has_login_of(&it, &own_place));
         node::vaults::choose(node, (album, id), |it| it.outlives_fact &= !shared).await?;
         let vault = super::statuses(node, album)
             .await?
@@ -309,7 +316,8 @@ impl NamesPlace for AddVault {
             .map(|it| it.1)
             .unwrap_or_default();
         let cautions = super::words::cautions(node).await?;
-        Ok(AddedVault { album: album_name, vault: Box::new(vault), created, shared, moved_from, cautions })
+        let vault = Box::new(vault);
+        Ok(AddedVault { album: album_name, vault, created, shared, own_credentials, moved_from, cautions })
     }
 }
 
@@ -342,20 +350,24 @@ impl Show for AddedVault {
         let is_public = Place::stated(place, &[]).is_some_and(|it| it.address.is_public());
         let after_adding = format!("other members use it after {ELSEWHERE}\0/addVault on their computers");
         let others = match self.shared {
+            true if self.own_credentials => {
+                "other members keep the address and the credentials that they had; a curator's --share gives them these"
+            }
             true if is_public => "other members use it automatically",
             true => after_adding.as_str(),
-            false if vault.library.is_some() => {
+            false if vault.library.is_some() || !is_folder => {
                 "other members are not told of it: that needs --share, and a curator"
             }
             false => "other members are not told of it: that needs a curator",
         };
+        let is_told = self.shared && !self.own_credentials;
         let (who, paper) = match is_folder {
             true => ("whoever can write to the folder can delete it", "where it is"),
-            false if self.shared && vault.library.is_some() => (
+            false if is_told && vault.library.is_some() => (
                 "all members get the credentials: they cannot read your other albums there, but can delete them",
                 "its address and credentials",
             ),
-            false if self.shared => (
+            false if is_told => (
                 "all members get the credentials and can delete it: use a key for this folder alone, and turn versioning on",
                 "its address and credentials",
             ),
@@ -366,6 +378,7 @@ impl Show for AddedVault {
         );
         notes.extend(self.warning());
         notes += &super::words::lines(&self.cautions);
-        Page { out, notes, next: Some("\0/vaults, \0/invite --link".to_owned()) }
+        let next = if self.shared { "\0/vaults, \0/invite --link" } else { "\0/vaults" };
+        Page { out, notes, next: Some(next.to_owned()) }
     }
 }

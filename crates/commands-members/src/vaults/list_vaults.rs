@@ -6,6 +6,7 @@ use node::custody::{Custody, Losses};
 use node::vaults::{Vault, VaultState, VaultStatus, patiently};
 use terminal::time::date_and_time;
 
+use super::credentials::SharedCredentials;
 use crate::vaults::continued::FormerVault;
 use commands_core::common::absent_albums::{self, AbsentAlbum};
 use commands_core::common::covering;
@@ -51,6 +52,9 @@ pub struct VaultList {
     /// The vaults from before an album was continued.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub former_vaults: Vec<FormerVault>,
+    /// The vaults whose credentials the members have.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub shared_credentials: Vec<SharedCredentials>,
     /// The albums that `--all-albums` does not list, because they have no vault.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub albums_without_vault: Vec<String>,
@@ -114,6 +118,11 @@ impl Command for Vaults {
         let mut list = VaultList { former_vaults, ..VaultList::default() };
         let mut loss = None;
         for (name, album) in albums {
+            let find_shared = move |node: &mut Node| {
+                album_here(node, album).map(|album| SharedCredentials::in_album(node, album))
+            };
+            list.shared_credentials.extend(node.with(find_shared).await??);
+
             let statuses = super::statuses(node, album).await?;
             if self.all_albums && statuses.is_empty() {
                 list.albums_without_vault.push(name.clone());
@@ -335,6 +344,7 @@ impl Show for VaultList {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let mut page = self.page_of_vaults(paint);
 
+        page.notes.extend(self.shared_credentials.iter().map(SharedCredentials::line));
         page.notes.extend(self.former_vaults.iter().map(FormerVault::line));
         if !self.albums_without_vault.is_empty() && !self.vaults.is_empty() {
             page.notes += &format!("in no vault: {}\n", human::list_names(&self.albums_without_vault, 10));

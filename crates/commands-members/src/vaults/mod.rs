@@ -4,6 +4,7 @@ pub mod account_files;
 pub mod add_library;
 pub mod add_vault;
 pub mod continued;
+pub mod credentials;
 pub mod for_household;
 pub mod list_vaults;
 pub mod reaching;

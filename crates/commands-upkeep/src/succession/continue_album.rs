@@ -420,7 +420,7 @@ impl ContinuedAlbum {
         if !self.vaults.is_empty() {
             lines += &format!(
                 "  whoever is left out reads nothing new in the vault {}, but may still delete it: take their access away, \
-                 or give \0/addVault new credentials\n",
+                 or give \0/addVault new credentials and --share\n",
                 human::list_names(&self.vaults, 3)
             );
         }

@@ -6,7 +6,9 @@ use node::run::{Handle, Snapshot};
 use commands_core::command::{Consent, Otherwise, Question, Request, Result};
 use commands_core::edits::EditGuard;
 use commands_core::outsiders::uncovering::{require_consent, uncovered_by_request};
-use commands_core::reveals::Revealed;
+use commands_core::reveals::{Revealed, SharedAlbum};
+use commands_members::people::add_user::AddUser;
+use commands_members::vaults::credentials::{CredentialList, ListCredentials};
 use commands_sharing::phones::feeders::{FedAlbum, PhoneWarning};
 
 /// Returns the check that has to hold again when the command plans its edit, since a cut may arrive until then.
@@ -33,6 +35,21 @@ pub(super) fn require_for_doubts(request: &Request, doubts: &[String]) -> Result
     let text = doubts.iter().map(|doubt| format!("{doubt}\n")).collect();
     let question = Question::new(text, "Go on?", confirmed, Otherwise::Stop("nothing was done".to_owned()));
     Err(question.because(&doubts.join("; ")))
+}
+
+/// A new member gets the album's history, and with it the credentials of its shared vaults.
+pub(super) async fn require_for_credentials(request: &Request, node: &Handle) -> Result<()> {
+    let Revealed::Album(SharedAlbum::Named(album)) = request.revealed() else { return Ok(()) };
+    let user = request.get::<AddUser>().map(|grant| grant.user.clone());
+    let listing = ListCredentials { albums: vec![album], user };
+
+    let list = node.with(move |node| listing.find(node)).await?;
+    let Some(needed) = list.missing_consent(&request.agreed.credentials) else { return Ok(()) };
+
+    let mut confirmed = request.clone();
+    confirmed.agreed.credentials = needed;
+    let otherwise = Otherwise::Stop("nobody was let in".to_owned());
+    Err(Question::about(list, CredentialList::PROMPT, confirmed, otherwise).into())
 }
 
 /// Whoever sees an album also sees all that its phones send later. Returns the album for whose phones the user has agreed.

@@ -167,6 +167,7 @@ async fn check_and_run(
         Box::pin(names.refuse(node)).await?;
     }
     consent::require_for_doubts(&request, &match_doubts)?;
+    Box::pin(consent::require_for_credentials(&request, node)).await?;
     let fed_album = Box::pin(consent::require_for_sharing(&request, node)).await?;
     if let Some(album) = request.album_for_new_members() {
         on_behalf_of(request.clone(), Box::pin(require_yes_to_places(node, album, progress_sender))).await?;

@@ -77,6 +77,7 @@ pub use commands_members::people::remove_user::*;
 pub use commands_members::people::say::*;
 pub use commands_members::vaults::add_library::*;
 pub use commands_members::vaults::add_vault::*;
+pub use commands_members::vaults::credentials::*;
 pub use commands_members::vaults::for_household::*;
 pub use commands_members::vaults::remove_vault::*;
 pub use commands_sharing::browsers::*;

@@ -1,6 +1,7 @@
 // Requests to the program that serves the page.
 
 import { confirmAdmitting } from "./admitting.js";
+import { confirmCredentials } from "./credentials.js";
 import { confirmFeeders } from "./feeders.js";
 import { t } from "./language.js";
 import { learnNames } from "./names.js";
@@ -191,12 +192,16 @@ export class Api {
    */
   async #post(path, json, options = {}) {
     const reply = await this.#postOnce(path, json, options);
-    const { agreed, uncovered, doubts } = reply ?? {};
+    const { agreed, uncovered, doubts, credentials } = reply ?? {};
     if (!agreed) return reply;
 
     const { confirmSharing = async () => confirmFeeders(await this.run("feeders")) } = options;
-    const confirmRest = () => (doubts?.length ? confirmAdmitting(doubts) : confirmSharing());
-    const isYes = uncovered.length ? await confirmUncovering(uncovered) : await confirmRest();
+    let confirm = confirmSharing;
+    if (uncovered.length) confirm = () => confirmUncovering(uncovered);
+    else if (doubts?.length) confirm = () => confirmAdmitting(doubts);
+    else if (credentials) confirm = () => confirmCredentials(credentials);
+
+    const isYes = await confirm();
     if (!isYes) throw new ApiError({ code: "stopped", message: uncovered.length ? t("Nothing was changed.") : t("Nothing was shared.") });
     return this.#post(path, Object.assign({}, json, { agreed }), options);
   }

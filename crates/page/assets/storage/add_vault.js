@@ -62,11 +62,11 @@ export function libraryNotes({ kind, place, albums, bytes: size, previews_only: 
 
 /** @param {import("../../replies.js").AddedLibrary} library */
 function libraryResult(library) {
-  const { name, new_secret: hasNewSecret, told_albums: toldAlbums, household } = library;
+  const { name, new_secret: hasNewSecret, albums_with_old_secret: withOldSecret, household } = library;
   if (hasNewSecret) {
-    const told = t("The members of {albums} get it too. Keep the old secret working until they all have the new one.", { albums: someNames(toldAlbums) });
+    const untold = t("The members of {albums} still have the old secret. You can give them the new one in each album’s Storage.", { albums: someNames(withOldSecret) });
     const body = [
-      toldAlbums.length > 0 && h("p", null, told),
+      withOldSecret.length > 0 && h("p", null, untold),
       h("p", null, t("Enter it on your other computers too, and write it down beside your 24 recovery words.")),
       uncoveredNotes(household),
     ];
@@ -77,7 +77,7 @@ function libraryResult(library) {
 }
 
 /** @param {import("../../replies.js").AddedVault} added */
-function vaultResult({ vault, shared }) {
+function vaultResult({ vault, shared, own_credentials: hasOwnSecret }) {
   const { name, kind, place } = vault;
   const room = bytes(vault.bytes + vault.lacking_bytes);
   const contents = vault.previews_only ? t("It will hold only the previews, encrypted: about {room}.", { room }) : t("It will hold the whole album, encrypted: about {room}.", { room });
@@ -86,7 +86,8 @@ function vaultResult({ vault, shared }) {
     h("p", null, contents),
     !shared && h("p", null, t("No other member is told of it.")),
     kind === "folder" && h("p", null, t("Whoever can write to the folder can delete it.")),
-    kind !== "folder" && shared && h("p", null, t("Whoever has its secret can delete it, and every member gets the secret.")),
+    hasOwnSecret && h("p", null, t("The other members keep the secret that they had.")),
+    kind !== "folder" && shared && !hasOwnSecret && h("p", null, t("Whoever has its secret can delete it, and every member gets the secret.")),
     placeToWriteDown(t("Write this down beside your 24 recovery words. Together they bring the album back when all computers are lost:"), kind, place),
   ];
   return { title: t("{name} is a vault of this album", { name }), body };
@@ -124,7 +125,7 @@ export function addVault(api, me) {
   const scope = scopeChoices({
     chosen: "all",
     ofAll: t("Later albums go there too. No other member is told of it."),
-    ofAlbum: isAtLeast(me, "curator") ? t("It is shared with the members, who get each other’s photos through it.") : t("No other member is told of it."),
+    ofAlbum: isAtLeast(me, "curator") ? t("Its secret stays with you, unless you share the vault with the members afterwards.") : t("No other member is told of it."),
   });
 
   const guide = providerGuide(api, { forWeb: false, first: "folder" });

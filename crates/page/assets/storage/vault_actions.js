@@ -26,15 +26,17 @@ export async function openWithPassword(api, vault) {
 }
 
 /** @type {(api: Api, vault: Vault) => Promise<void>} */
-async function share(api, { name, kind, library }) {
-  const warning =
+async function share(api, { name, kind, place, library }) {
+  const libraryWarning =
     kind === "folder"
       ? t("Each member has to name this album’s folder on their computer. Whoever can write to the whole place could delete your other albums there, but cannot read them.")
       : t("Every member gets the secret of this place. With it they could delete your other albums there, but cannot read them.");
+  const ownWarning = kind === "folder" ? t("Whoever can write to the folder can delete it.") : t("Whoever has its secret can delete it, and every member gets the secret.");
+  const warning = library ? libraryWarning : ownWarning;
   const text = [h("p", null, t("Members then get this album’s photos through the vault, also while you are off.")), h("p", { class: "problem" }, warning)];
   if (!(await confirm({ title: t("Share {name} with this album’s members?", { name }), text, yes: t("Share the vault"), danger: true }))) return;
 
-  await withProgress(t("Working…"), (options) => api.run("add-vault", { place: library, share: true }, null, options));
+  await withProgress(t("Working…"), (options) => api.run("add-vault", { place: library ?? place, share: true }, null, options));
   toast(t("Shared with this album’s members."));
 }
 
@@ -47,7 +49,7 @@ async function keepOriginals(api, { name, place, library, shared }) {
     if (library) await api.run("add-library", { place: library, previews_only: false }, null, options);
 
     // What the members were told of a vault counts more than the setting of its place.
-    if (shared || !library) await api.run("add-vault", { place, with_originals: true, share: shared }, null, options);
+    if (shared || !library) await api.run("add-vault", { place, with_originals: true }, null, options);
   });
 }
 
@@ -124,12 +126,13 @@ export function vaultActions(api, me, vault) {
   const isUsed = vault.state !== "unused";
   const isCurator = isAtLeast(me, "curator");
   const isInLibrary = Boolean(vault.library);
+  const mayShare = isUsed && isCurator && (!vault.shared || vault.kind !== "folder");
   const mayTakeOriginals = isUsed && vault.previews_only && (isCurator || !vault.shared);
   const secretLabel = isInLibrary ? t("Enter a new secret") : t("Enter its secret");
 
   const items = [
     { label: vault.kind === "folder" ? t("Name its folder") : secretLabel, icon: "key", run: () => connectVault(api, vault) },
-    isInLibrary && isCurator && !vault.shared && { label: t("Share with the members"), icon: "members", run: () => share(api, vault) },
+    mayShare && { label: vault.shared ? t("Give the members your secret") : t("Share with the members"), icon: "members", run: () => share(api, vault) },
     mayTakeOriginals && { label: t("Keep originals too"), icon: "photo", run: () => keepOriginals(api, vault) },
     isInLibrary && { label: t("Check all albums"), icon: "albums", run: () => checkVaults(api, { allAlbums: true }) },
     isUsed && { label: vault.trusted ? t("Do not count as a copy") : t("Count as a copy"), icon: "safe", run: () => toggleTrust(api, vault) },

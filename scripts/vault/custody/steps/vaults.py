@@ -44,7 +44,7 @@ def add_vault_in(world: World, home: Home, album: Album) -> None:
         covered = [(other, its_album) for other in home.computer.homes for its_album in other.albums]
     else:
         name = storage.name
-        world.do(home, "add-vault", *storage.words(album.name), "--album", album.name, "--name", name, *flags)
+        world.do(home, "add-vault", *storage.words(album.name), "--album", album.name, "--name", name, "--share", *flags)
         covered = [(home, album)]
 
     for other, its_album in covered:

@@ -210,10 +210,10 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     reply::<VisitorView>("album description originals photos withheld problem"),
     // Vaults, and what this computer keeps.
     reply::<VaultList>("album vaults"),
-    reply::<AddedVault>("album vault created shared moved_from"),
+    reply::<AddedVault>("album vault created shared own_credentials moved_from"),
     reply::<AddedLibrary>(
-        "name kind place created previews_only albums bytes new_secret told_albums moved_from closed \
-         household",
+        "name kind place created previews_only albums bytes new_secret albums_with_old_secret moved_from \
+         closed household",
     ),
     reply::<StorageUse>("bytes limit copies other_bytes disk_room albums set_aside"),
     reply::<LibraryHealth>("safety jobs")

@@ -2,6 +2,7 @@
 
 use super::types::*;
 use super::{HASH, HOSTILE_TEXT};
+use commands_members::vaults::credentials::{CredentialList, SharedCredentials};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let time = || "2026-11-21T08:30:00Z".to_owned();
@@ -56,7 +57,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         albums: 30,
         bytes: 120_000_000_000,
         new_secret: true,
-        told_albums: vec![HOSTILE_TEXT.into()],
+        told_albums: Vec::new(),
+        albums_with_old_secret: vec![HOSTILE_TEXT.into()],
         moved_from: None,
         closed: 2,
         household: super::household::covered_people(),
@@ -84,6 +86,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         albums_without_vault: vec![HOSTILE_TEXT.into()],
         people_left_out: vec![HOSTILE_TEXT.into()],
     };
+    let shared = SharedCredentials { album: HOSTILE_TEXT.into(), vault: HOSTILE_TEXT.into(), removed: false };
     vec![
         ("rehearsed", Reply::new(rehearsal)),
         (
@@ -93,10 +96,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 vault: Box::new(bucket.clone()),
                 created: true,
                 shared: true,
+                own_credentials: false,
                 moved_from: Some(HOSTILE_TEXT.into()),
                 cautions: Vec::new(),
             }),
         ),
+        ("credentials for a newcomer", Reply::new(CredentialList { shared: vec![shared] })),
         ("vault added for all albums", Reply::new(library)),
         (
             "vaults of all albums",
