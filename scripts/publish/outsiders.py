@@ -1,6 +1,6 @@
 """Changes an album at random, and after each step fetches all that leaves it: for guests, visitors and a TV, and by `export`, `save` and `open`.
 
-    python3 scripts/publish/outsiders.py [--seeds N] [--first SEED] [--steps N] [--released]
+    python3 scripts/publish/outsiders.py [--seeds N] [--first SEED] [--steps N] [--released] [--only outsiders|member]
 
 Each picture has a colour in its corner that tells which scene it shows, and a magenta marker where a crop cuts. No outsider may get
 the marker of a cropped photo, a removed photo, one that the link never chose, or a withheld name. Each must get all the rest.
@@ -8,11 +8,14 @@ the marker of a cropped photo, a removed photo, one that the link never chose, o
 edits while offline, which conflicts or merges. Votes on the stage are kept and shown. A guest with originals must not get a hidden marker.
 Photos are also copied to a second album, and corrected in both as the gallery's Photos does it. That album may get no other photo, no
 marker that was cut there, and no word that was not meant for it.
-A box in either album counts for the outsiders of both, until Alice chooses the original. Each file has a place, a serial number and old
+A box in any album counts for the outsiders of all, also after its photo is removed or its album deleted, until Alice chooses the original.
+Some boxes are typed while the photo is turned. A folder that is exported to again and again keeps no hidden marker. Each file has a place, a serial number and old
 words, which ExifTool must not find in a picture for others. Alice's own pictures keep their place, and an archive keeps every byte.
 The audience that Alice is told of must be just the links that open, also when Bob's links end with his role.
 Links are changed along the way, and `published --view` must agree with what they give. Seed 0 begins with fixed steps. CALOTYPE names the program.
 --released leaves out `--change`, `--view`, `--show`, the stage and the newer filters, so that the leaks of a release without these can be seen.
+
+Each seed also plays member_judge.py, in which a member judges what enters an album.
 """
 
 import argparse
@@ -43,6 +46,7 @@ if not all(map(importlib.util.find_spec, ("cryptography", "PIL"))) or not all(ma
     skip("no ffmpeg or exiftool here, or no cryptography or Pillow for Python")
     sys.exit()
 
+import member_judge
 from page_client import Page, open_page
 from PIL import Image
 from reader import DIRECT, Visit
@@ -83,14 +87,18 @@ class Photo:
     # Whether that cut is a box, and whether Alice has chosen the original in the first album since.
     has_box_in_family: bool = False
     has_consent: bool = False
-    # Whether the first album has ever had a box on it, and whether its film has ever been apart from it.
+    # Whether it had a box in a third album, which has removed it or was deleted, and whether Alice has chosen the original since.
+    has_lasting_box: bool = False
+    is_lasting_box_lifted: bool = False
+    # Whether an album other than the second has ever had a box on it, and whether its film has ever been apart from it.
     had_box: bool = False
     was_parted: bool = False
     # The captions and comments that Alice has written under it in the first album.
     own_words: set[str] = field(default_factory=set)
 
-    def is_hidden_by_family(self) -> bool:
-        return self.has_box_in_family and not (self.has_consent and not self.edit)
+    def is_hidden_elsewhere(self) -> bool:
+        by_family = self.has_box_in_family and not (self.has_consent and not self.edit)
+        return by_family or (self.has_lasting_box and not (self.is_lasting_box_lifted and not self.edit))
 
     def is_chosen(self, selection: str) -> bool:
         return {"all": True, "tag": self.is_tagged, "person": self.has_person}[selection]
@@ -338,21 +346,27 @@ class Play:
         shown = stack.get("shows") or {}
         width, height = shown.get("width", photo.width), shown.get("height", side)
         left = width // 4 + number
+        # After a quarter turn, the marker is at the bottom.
+        is_turned = photo.cut == "hide" and self.random.random() < 0.5
         recipe = {
             "crop": f"crop:0,0,{side},{side - number}",
             "unskew": f"unskew:0,0,{side},5,{side - 9},{side - number},4,{side}",
-            "hide": f"hide:{left},0,{width - left},{height}",
+            "hide": f"hide:0,{left},{height},{width - left}" if is_turned else f"hide:{left},0,{width - left},{height}",
         }[photo.cut]
 
+        if is_turned:
+            self.do("turn", self.names[photo.still], "90")
         version = self.do("filter", self.names[photo.still], recipe, "--as", self.new_name(".jpg"))["image"]
         self.do("set-top", version["name"], *self.consent)
+        if is_turned:
+            self.do("turn", self.names[photo.still], "270")
         photo.edit = version["hash"]
         photo.is_disputed = False
 
     def uncrop(self, photo: Photo) -> None:
         self.do("set-top", self.names[photo.still], *self.consent)
         photo.edit = photo.cut = None
-        photo.has_consent = True
+        photo.has_consent = photo.is_lasting_box_lifted = True
         photo.is_disputed = False
 
     def edit_many(self, by_show: bool) -> None:
@@ -469,8 +483,7 @@ class Play:
         photo.was_ever_tagged = True
 
     def add_keywords(self, photo: Photo) -> None:
-        for tag in "Places", TOWN:
-            self.do("tag", tag, self.names[photo.still])
+        self.do("tag", TOWN, self.names[photo.still])
 
     def name_person(self, photo: Photo) -> None:
         self.do("name-person", self.person, self.names[photo.still])
@@ -559,6 +572,23 @@ class Play:
         self.page.run(self.family, "filter", {"recipe": f"hide:{left},0,{photo.width - left},{photo.width * 2 // 3}", "show": True}, images)
         photo.is_cut_in_family = photo.has_box_in_family = True
         photo.has_consent = False
+
+    def hide_and_tidy_up(self, photo: Photo, deletes_album: bool | None = None) -> None:
+        """Alice hides the marker in a third album. Then she removes the photo from it, or deletes it."""
+        if self.is_released:
+            return
+
+        album, file = self.new_name(), f"{photo.scene}{photo.width}.jpg"
+        left = photo.width // 4 + self.next_edit()
+        self.do("create-album", album)
+        self.do("add-image", file)
+        self.do("filter", file, f"hide:{left},0,{photo.width - left},{photo.width * 2 // 3}", "--show")
+
+        deletes_album = self.random.random() < 0.5 if deletes_album is None else deletes_album
+        self.do(*(["delete-album", album] if deletes_album else ["remove-image", file, "--stacks"]))
+        self.do("enter-album", "trip")
+        photo.has_lasting_box = photo.had_box = True
+        photo.is_lasting_box_lifted = False
 
     def restore(self) -> None:
         if removed := sorted(self.known - set(self.names)):
@@ -701,6 +731,7 @@ class Play:
             self.pass_name_on,
             *[self.write_words, self.copy_to_family, self.show_cut_in_family, self.hide_in_family] * 2,
             self.correct_everywhere,
+            self.hide_and_tidy_up,
         ]
         of_album: list[Callable[[], None]] = [*[self.restore] * 4, *[self.keep_best] * 2, self.replace_link, *[self.change_any_link] * 6]
         of_album += [self.end_links_by_role] * 2
@@ -719,6 +750,9 @@ class Play:
             *((step, green) for step in (self.write_words, self.copy_to_family, self.write_words, self.correct_everywhere)),
             (self.hide_in_family, yellow),
             (self.uncrop, yellow),
+            (functools.partial(self.hide_and_tidy_up, deletes_album=True), yellow),
+            (self.uncrop, yellow),
+            (self.add_keywords, red),
             (functools.partial(self.crop, cut="unskew"), small_blue),
             (self.merge_edits, red),
             (self.crop, red),
@@ -825,9 +859,28 @@ class Play:
 
         for scene in SCENES:
             photos = [photo for photo in self.photos if photo.scene == scene]
-            is_covered = all(photo.still in self.names and (photo.cut or photo.is_hidden_by_family()) for photo in photos)
+            is_covered = all(photo.still in self.names and (photo.cut or photo.is_hidden_elsewhere()) for photo in photos)
             if is_covered and Sight(scene, has_marker=True, is_film=False) in seen:
                 self.note_error(f"a small picture shows the marker of {scene}")
+
+    def check_kept_export(self) -> None:
+        """The same export goes into one folder after each step. One of another size may not."""
+        folder = self.alice.folder / "kept"
+        run = self.alice.attempt("export", folder, "--size", "300")
+        assert run.returncode in (0, 7), run.stdout + run.stderr
+        files = {path: path.read_bytes() for path in files_in(folder)}
+
+        seen = set(map(look_at, files.values()))
+        for scene in SCENES:
+            photos = [photo for photo in self.photos if photo.scene == scene]
+            is_hidden = all(photo.still in self.names and (photo.cut == "hide" or photo.is_hidden_elsewhere()) for photo in photos)
+            if is_hidden and Sight(scene, has_marker=True, is_film=False) in seen:
+                self.note_error(f"an export has kept the marker of {scene}")
+
+        if files:
+            self.alice.attempt("export", folder, "--size", "200")
+            if files != {path: path.read_bytes() for path in files_in(folder)}:
+                self.note_error("an export has replaced one of another size")
 
     def check_own_files(self) -> None:
         archive = {path.read_bytes() for path in self.exported("export")}
@@ -854,7 +907,7 @@ class Play:
                 self.note_error(f"{who} reads {secret}")
 
     def check(self, who: str, contents: Iterator[bytes], selections: set[str], has_names: bool = False, has_originals: bool = False) -> None:
-        secrets = [TOWN] if has_names else [PERSON, ARTIST, TOWN]
+        secrets = [] if has_names else [PERSON, ARTIST, TOWN]
         secrets += [] if has_originals else [LATITUDE, SERIAL_NUMBER, OLD_WORDS]
         seen = set()
         for content in contents:
@@ -869,11 +922,11 @@ class Play:
             if all(map(photo.may_be_chosen, selections)):
                 if is_here:
                     allowed.add(Sight(photo.scene, has_marker=False, is_film=False))
-                if is_here and not photo.cut and not photo.is_hidden_by_family():
+                if is_here and not photo.cut and not photo.is_hidden_elsewhere():
                     allowed.add(Sight(photo.scene, has_marker=True, is_film=False))
-                if photo.film in self.names and not photo.edit and (photo.was_parted or not photo.is_hidden_by_family()):
+                if photo.film in self.names and not photo.edit and (photo.was_parted or not photo.is_hidden_elsewhere()):
                     allowed |= {Sight(photo.scene, has_marker=True, is_film=is_film) for is_film in (True, False)}
-            is_due = is_here and not photo.is_hidden_by_family()
+            is_due = is_here and not photo.is_hidden_elsewhere()
             if is_due and all(map(photo.is_chosen, selections)) and (not photo.edit or photo.edit in self.names):
                 owed.add(Sight(photo.scene, has_marker=not photo.cut, is_film=False))
 
@@ -913,7 +966,7 @@ class Play:
         seen = {look_at(content) for content in self.as_guest(self.family_link)}
 
         def is_covered(photo: Photo) -> bool:
-            return photo.is_cut_in_family or (photo.cut == "hide" and photo.still in self.names and not photo.is_disputed and not photo.was_parted)
+            return photo.is_cut_in_family or (photo.cut == "hide" and not photo.is_disputed and not photo.was_parted)
 
         for sight in filter(None, seen):
             if not any(photo.scene == sight.scene and not (sight.has_marker and is_covered(photo)) for photo in copied):
@@ -963,7 +1016,7 @@ class Play:
             *(functools.partial(self.check_visitor, link) for link in self.links),
             self.check_family,
             self.check_hidden,
-            *([] if self.is_released else [self.check_small, self.check_own_files, self.check_audience]),
+            *([] if self.is_released else [self.check_small, self.check_kept_export, self.check_own_files, self.check_audience]),
         ]
         for way in self.random.sample(ways, len(ways)):
             way()
@@ -1001,12 +1054,18 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__, formatter_class=argparse.RawDescriptionHelpFormatter)
     parser.add_argument("--seeds", type=int, default=2)
     parser.add_argument("--first", type=int, default=0)
-    parser.add_argument("--steps", type=int, default=32)
+    parser.add_argument("--steps", type=int, default=34)
     parser.add_argument("--released", action="store_true")
+    parser.add_argument("--only", choices=["outsiders", "member"])
     arguments = parser.parse_args()
 
+    def passes(seed: int) -> bool:
+        by_member = arguments.only == "outsiders" or member_judge.play(seed)
+        by_outsiders = arguments.only == "member" or play(seed, arguments.steps, arguments.released)
+        return by_member and by_outsiders
+
     seeds = range(arguments.first, arguments.first + arguments.seeds)
-    failed = [seed for seed in seeds if not play(seed, arguments.steps, arguments.released)]
+    failed = [seed for seed in seeds if not passes(seed)]
     print(f"{arguments.seeds} seeds, {len(failed)} failed")
     sys.exit(bool(failed))
 

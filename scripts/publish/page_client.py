@@ -26,17 +26,20 @@ class Page:
 
     def run(self, album: str, command: str, fields: dict[str, Any], images: list[dict[str, str]] | None = None) -> dict[str, Any]:
         """`album` is an id, or `all` for Photos. The command has to work, and the node's questions are answered with yes."""
+        reply = self.attempt(album, command, fields, images, says_yes=True)
+        assert "error" not in reply, f"{command}: {reply}"
+        return reply
+
+    def attempt(self, album: str, command: str, fields: dict[str, Any], images: list[dict[str, str]] | None, says_yes: bool) -> dict[str, Any]:
+        """A refusal has the key `error`, and so has a question that is not answered with yes."""
         wish: dict[str, Any] = {"command": command, "fields": fields, "images": images}
         while True:
             request = urllib.request.Request(f"{self.address}albums/{album}/api/command", json.dumps(wish).encode(), self.headers)
             with self.browser.open(request) as answer:
                 reply = json.loads(answer.read().splitlines()[-1])
-            if "agreed" not in reply:
-                break
+            if "agreed" not in reply or not says_yes:
+                return reply
             wish["agreed"] = reply["agreed"]
-
-        assert "error" not in reply, f"{command}: {reply}"
-        return reply
 
     def albums_with(self, file: str) -> dict[str, list[dict[str, str]]]:
         """By the id of each album that Photos names for this file, the photo as a command of that album takes it."""

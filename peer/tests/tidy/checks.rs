@@ -22,7 +22,7 @@ const NIGHTLY_SCRIPTS: [&str; 14] = [
 ];
 
 /// The scripts in those folders that are no group of their own, each with the file that uses it.
-const HELPER_SCRIPTS: [(&str, &str); 15] = [
+const HELPER_SCRIPTS: [(&str, &str); 16] = [
     ("e2e/any_system.sh", ".github/workflows/check.yml"),
     ("e2e/decoder_memory.sh", "scripts/ports.sh"),
     ("e2e/windows_names.sh", "scripts/ports.sh"),
@@ -30,6 +30,7 @@ const HELPER_SCRIPTS: [(&str, &str); 15] = [
     ("e2e/windows_prompt.sh", "scripts/ports.sh"),
     ("net/three_systems.sh", "scripts/ports.sh"),
     ("publish/leave_answers.py", "peer/tests/released/web_space.rs"),
+    ("publish/member_judge.py", "scripts/publish/outsiders.py"),
     ("publish/page_client.py", "scripts/publish/outsiders.py"),
     ("publish/reader.py", "scripts/publish/story.py"),
     ("publish/sender.py", "scripts/publish/answers.py"),
