@@ -15,7 +15,7 @@ pub mod time;
 
 pub use clean::{as_argument, clean, clean_advice, quote_if_needed, reads_as, shorten, shorten_advice};
 pub use human::bytes;
-pub use nearest::{did_you_mean, nearest};
+pub use nearest::{did_you_mean, is_typing_error, nearest};
 pub use paint::{Color, Paint};
 
 /// Writes a message, which brings its own line end, to stderr for a process that is about to end. An error in writing is

@@ -6,6 +6,24 @@ use messages::Hint;
 
 /// Fewest characters that count as the beginning of a name.
 const BEGINNING_MIN: usize = 3;
+/// Fewest letters of a word in which one may be replaced. In a shorter word that usually gives another word.
+const ONE_REPLACED_LETTERS_MIN: usize = 5;
+/// Fewest letters of a word that may have two errors.
+const TWO_ERRORS_LETTERS_MIN: usize = 8;
+
+/// Whether `typed` looks like `word` with a slip of the fingers. This is stricter than [`nearest`].
+pub fn is_typing_error(typed: &str, word: &str) -> bool {
+    let letter_count = typed.chars().count();
+
+    match strsim::damerau_levenshtein(typed, word) {
+        0 => true,
+        1 if letter_count >= ONE_REPLACED_LETTERS_MIN => true,
+        // A short word may have a letter too few or too many, or two letters swapped.
+        1 => strsim::hamming(typed, word) != Ok(1) && letter_count > 1,
+        2 => letter_count >= TWO_ERRORS_LETTERS_MIN,
+        _ => false,
+    }
+}
 
 /// The known name that is nearest to what was typed, if one is near. A name that begins with it wins over all others: a
 /// word that was not typed to its end is more likely than one with a few wrong letters.

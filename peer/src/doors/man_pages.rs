@@ -7,7 +7,6 @@ use super::{Invocation, exit_code_of_output};
 use commands::api::{Code, Failure, Reply, Result};
 use commands::completions::{self, CompletionScript, Completions};
 use commands::man::{self, Man, ManPages, WrittenPages};
-use commands::paths;
 use platform::disk::{Destination, IfExists};
 
 pub(crate) fn man(invocation: &Invocation, flags: &Man) -> Result<u8> {
@@ -15,7 +14,7 @@ pub(crate) fn man(invocation: &Invocation, flags: &Man) -> Result<u8> {
     let answer = match &flags.dir {
         None => Reply::new(ManPages { pages }),
         Some(dir) => {
-            let dir = paths::make_absolute(dir, &invocation.context(&invocation.flags));
+            let dir = invocation.absolute(dir);
             Reply::new(WrittenPages { written: write_pages(&dir, &pages)? })
         }
     };

@@ -17,7 +17,7 @@
 
 use std::ffi::OsString;
 use std::io::IsTerminal;
-use std::path::PathBuf;
+use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
 use commands::ParsedLine;
@@ -116,6 +116,11 @@ impl Invocation {
         Context::new(flags, &self.settings, &self.cwd, self.user_home.as_deref())
             .with_terminal(std::io::stdin().is_terminal())
             .with_words(&self.parsed_line.typed_words)
+    }
+
+    /// The path that a word of the program's own command line means. A shell leaves the `~` of `--data=~/central` as it is.
+    fn absolute(&self, path: &Path) -> PathBuf {
+        commands::paths::make_absolute(path, &self.context(&self.flags))
     }
 
     /// The flags of a line in a script or at the prompt. Flags that it does not have are taken from the program's own.

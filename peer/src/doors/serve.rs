@@ -33,6 +33,7 @@ pub(crate) fn run(invocation: &Invocation, command: Central) -> Result<u8> {
     };
 
     let folder = server_folder(invocation, args.data.take());
+    args.allow = args.allow.map(|file| invocation.absolute(&file));
     let admission = Admission::of(&args, &folder).map_err(admin_failure)?;
     args.data = Some(folder);
     // `listen` is empty without `--listen`, and then the server chooses an address. But if the settings rule out the local network,
@@ -40,14 +41,20 @@ pub(crate) fn run(invocation: &Invocation, command: Central) -> Result<u8> {
     if args.listen.is_empty() && !invocation.settings.lan.value {
         args.listen = "127.0.0.1:0".to_owned();
     }
-    args.ready_file = args.ready_file.map(|file| invocation.cwd.join(file));
+    args.ready_file = args.ready_file.map(|file| invocation.absolute(&file));
     block_on(async {
         let served = central::cli::run(args, admission).await;
         served.map(|()| 0).map_err(|error| server_failure(&error))
     })
 }
 
-fn run_task(invocation: &Invocation, task: Task) -> Result<u8> {
+fn run_task(invocation: &Invocation, mut task: Task) -> Result<u8> {
+    let (Task::Accounts { data, .. } | Task::Health { data, .. } | Task::Backup { data, .. }) = &mut task;
+    *data = data.as_deref().map(|folder| invocation.absolute(folder));
+    if let Task::Backup { to, .. } = &mut task {
+        *to = invocation.absolute(to);
+    }
+
     block_on(async {
         let default_folder = || Ok(server_folder(invocation, None));
         let report = task.run(default_folder).await.map_err(admin_failure)?;
@@ -79,7 +86,7 @@ fn admin_failure(error: AdminError) -> Failure {
 /// peers on this machine run by themselves.
 fn server_folder(invocation: &Invocation, data: Option<PathBuf>) -> PathBuf {
     let embedded_folder = || invocation.settings.central_dir.value.clone();
-    invocation.cwd.join(data.unwrap_or_else(embedded_folder))
+    invocation.absolute(&data.unwrap_or_else(embedded_folder))
 }
 
 fn read_key(folder: &Path) -> Result<CentralKey> {

@@ -215,7 +215,7 @@ fn a_members_photos_do_not_include_those_that_they_have_edited() {
 }
 
 #[test]
-fn an_excluded_name_that_matches_nothing_is_asked_about() {
+fn an_excluded_name_that_nearly_matches_is_asked_about() {
     let world = World::new();
     let home = album(&world);
     fs::create_dir_all(world.path("card/Private")).unwrap();
@@ -224,6 +224,7 @@ fn an_excluded_name_that_matches_nothing_is_asked_about() {
     for command in ["add-image", "watch-folder"] {
         let run = home.run(&[command, "card", "--exclude", "privat"], "");
         assert!(run.code == 2 && run.err.contains("\"privat\"") && run.err.contains("--yes"), "{run:?}");
+        assert!(run.err.contains("\"Private\" is not left out"), "{run:?}");
     }
     let look = home.json(&["add-image", "card", "--exclude", "privat", "--dry-run"]);
     assert!(look["match_doubts"][0].as_str().unwrap().contains("privat"), "{look}");

@@ -7,7 +7,7 @@ use serde_json::{Value, json};
 
 use super::watched_folder::{alice_with_camera, start, wait_for_photos};
 use crate::world::set_ups::{album, files_in, refused};
-use crate::world::{World, bmp};
+use crate::world::{World, bmp, wait_for};
 
 /// The paths in a list of a reply, below the world's folder.
 fn short_paths(world: &World, paths: &Value) -> Vec<String> {
@@ -56,15 +56,62 @@ fn a_dry_run_lists_what_the_import_then_adds_and_stores_nothing() {
 }
 
 #[test]
+fn a_pattern_that_is_not_needed_asks_nothing() {
+    let world = World::new();
+    let home = album(&world);
+    fs::create_dir_all(world.path("card/Screenshots")).unwrap();
+    world.image("card/new.bmp", 4);
+    world.image("card/Screenshots/bank.bmp", 5);
+
+    // `screenshot` is near to a folder, but that is left out anyway.
+    let patterns = ["--exclude=*.CR3", "--exclude=screenshot", "--exclude=screenshots"];
+    let reply = home.json(&[&["add-image", "card"], &patterns[..]].concat());
+    assert_eq!(reply["match_doubts"], Value::Null);
+    assert_eq!(home.names(), ["a.bmp", "b.bmp", "c.bmp", "new.bmp"]);
+}
+
+#[test]
+fn a_pattern_may_begin_with_the_home_folder_at_every_door() {
+    let world = World::new();
+    let home = album(&world);
+    fs::create_dir_all(world.path("card/private")).unwrap();
+    world.image("card/new.bmp", 4);
+    world.image("card/private/bank.bmp", 5);
+
+    home.ok(&["add-image", "card", "--exclude=~/card/private"]);
+    let script = home.run(&[], "/addImage ~/card --exclude ~/card/private\n");
+    assert_eq!(script.code, 0, "{script:?}");
+    assert_eq!(home.names(), ["a.bmp", "b.bmp", "c.bmp", "new.bmp"]);
+}
+
+#[test]
+fn the_flags_of_a_server_know_the_home_folder_too() {
+    let world = World::new();
+    let home = world.home("alice");
+    fs::write(world.path("members.txt"), "alice\n").unwrap();
+
+    let flags = ["--data=~/server", "--allow=~/members.txt", "--ready-file=~/server.ready"];
+    let _server = start(&home, &[&["central", "--listen", "127.0.0.1:0"], &flags[..]].concat());
+    wait_for("the server", || world.path("server.ready").exists().then_some(()));
+
+    home.ok(&["central", "words", "--data=~/server"]);
+    home.ok(&["central", "backup", "~/copy", "--data=~/server"]);
+    assert!(world.path("copy").exists() && !world.path("~").exists());
+}
+
+#[test]
 fn a_watched_folder_leaves_out_what_is_excluded() {
     let world = World::new();
     let alice = alice_with_camera(&world);
     fs::create_dir(world.path("phone/Screenshots")).unwrap();
     world.image("phone/Screenshots/bank.bmp", 2);
     let _up = alice.up(&[]);
-    let _watcher = start(&alice, &["watch-folder", "phone", "--exclude", "screenshots"]);
+    // The folder has nothing like the second pattern yet.
+    let _watcher =
+        start(&alice, &["watch-folder", "phone", "--exclude=~/phone/screenshots", "--exclude", "Receipt*"]);
     wait_for_photos(&alice, "camera", 1);
 
+    world.image("phone/receipt-1.bmp", 5);
     world.image("phone/Screenshots/later.bmp", 3);
     world.image("phone/second.bmp", 4);
     wait_for_photos(&alice, "camera", 2);

@@ -61,7 +61,7 @@ impl Typed for Arguments {
             album: context.album(),
             dir,
             strip_gps,
-            exclude: self.exclude,
+            exclude: paths::resolve_patterns(&self.exclude, context),
         }))
     }
 }

@@ -23,7 +23,7 @@ pub struct FindWatchedAlbum {
     pub dir: PathBuf,
     /// The album of `--album`, or the one that the prompt shows.
     pub album: Option<String>,
-    /// The patterns of `--exclude`. The user is asked about one that matches nothing.
+    /// The patterns of `--exclude`. The user is asked about one that may be mistyped.
     pub exclude: Vec<String>,
     /// The config.toml, if the folder is that of the setting.
     pub settings_file: Option<PathBuf>,

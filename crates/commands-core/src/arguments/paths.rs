@@ -128,6 +128,20 @@ pub fn make_absolute(path: &Path, context: &Context<'_>) -> PathBuf {
     path.components().filter(|component| *component != Component::CurDir).collect()
 }
 
+/// Patterns that are compared with whole paths, as those of `--exclude` are. `~` and a `file://` link mean what they mean in a path.
+pub fn resolve_patterns(words: &[String], context: &Context<'_>) -> Vec<String> {
+    let resolve = |word: &String| {
+        let path = PathBuf::from(meant_path(Style::HERE, word.as_ref()));
+        let (Ok(rest), Some(home)) = (path.strip_prefix("~"), context.user_home) else {
+            return path.display().to_string();
+        };
+        // A bracket or a star in the name of the home folder stands for itself.
+        let home = glob::Pattern::escape(&home.to_string_lossy());
+        Path::new(&home).join(rest).display().to_string()
+    };
+    words.iter().map(resolve).collect()
+}
+
 fn is_pattern(path: &Path) -> bool {
     path.to_str().is_some_and(|text| text.contains(['*', '?', '[']))
 }
@@ -277,6 +291,20 @@ mod tests {
             check("file:///100%", "/100%");
             check("file:///100%zz", "/100%zz");
         });
+    }
+
+    #[test]
+    fn a_pattern_may_begin_with_the_home_folder() {
+        let (flags, settings) = (GlobalFlags::default(), Settings::default());
+        let context = Context::new(&flags, &settings, Path::new("/here"), Some(Path::new("/home/[a]")));
+        for (word, meant) in [
+            ("~/card/*.CR3", "/home/[[]a[]]/card/*.CR3"),
+            ("file:///a%20b", "/a b"),
+            ("~*", "~*"),
+            ("a/~", "a/~"),
+        ] {
+            assert_eq!(Path::new(&resolve_patterns(&[word.to_owned()], &context)[0]), Path::new(meant));
+        }
     }
 
     #[test]

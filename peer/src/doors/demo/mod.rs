@@ -141,7 +141,7 @@ async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
         false => stop_signal()?,
     };
     let (photos, left_out) = match &flags.photos {
-        Some(dir) => photos::photos_in(&invocation.cwd.join(dir))?,
+        Some(dir) => photos::photos_in(&invocation.absolute(dir))?,
         None => (Vec::new(), 0),
     };
     let folder = temporary_folder()?;

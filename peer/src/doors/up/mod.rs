@@ -53,7 +53,7 @@ async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8>
     running.delay_purges(invocation.settings.purge_delay.value);
     let _notifier = commands::start_notifier(&running, &invocation.settings);
     warn_other_central(&running, &invocation.settings);
-    let ready_file = flags.ready_file.as_ref().map(|file| invocation.cwd.join(file));
+    let ready_file = flags.ready_file.as_ref().map(|file| invocation.absolute(file));
     // A ready file of an earlier run would name a dead process. This process has the home now, so the file is its own to remove.
     let remove_ready_file = || drop(ready_file.as_ref().map(platform::scratch::remove_file));
     remove_ready_file();
@@ -105,7 +105,7 @@ async fn run_node(
         album: facts.album,
     };
     if let Some(file) = &flags.ready_file {
-        write_ready(&invocation.cwd.join(file), &ready)?;
+        write_ready(&invocation.absolute(file), &ready)?;
     }
     let user = ready.user.as_deref().unwrap_or("nobody yet");
     if let Err(error) = platform::process::report_service_ready() {

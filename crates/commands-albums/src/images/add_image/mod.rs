@@ -151,7 +151,7 @@ impl Typed for Arguments {
             strip_gps: self.strip_gps || context.settings.strip_gps.value,
             tag_folders: self.tag_folders,
             as_albums: self.as_albums,
-            exclude: self.exclude,
+            exclude: paths::resolve_patterns(&self.exclude, context),
             dry_run: self.dry_run,
             found_by: None,
         };

@@ -21,7 +21,9 @@ pub(super) mod sole_guess;
 mod spelling;
 mod vocabulary;
 
-use self::spelling::{is_negated, is_typing_error, nearest_of_same_sense};
+use terminal::is_typing_error;
+
+use self::spelling::{is_negated, nearest_of_same_sense};
 use self::vocabulary::{
     DELETING_WORDS, FILLERS, LIKE_VERBS, LISTING_VERBS, NOUNS, Noun, OTHER_WORDS, REMOVING_VERBS,
     SHOWING_VERBS, VAGUE_VERBS, has_word,

@@ -1,32 +1,16 @@
-//! Tells typing errors from other words. `terminal::nearest` is too generous for the names of commands: they are so many and so
-//! short that it would take `edit` for `quit`, and `who` for `why`.
+//! Finds the command that a word is a typing error for. `terminal::nearest` is too generous for the names of commands: they are so
+//! many and so short that it would take `edit` for `quit`, and `who` for `why`.
+
+use terminal::is_typing_error;
 
 /// Beginnings that turn a word into its opposite.
 const NEGATIONS: [&str; 3] = ["un", "de", "dis"];
 
 /// Fewest letters that count as the beginning of a name.
 const BEGINNING_LETTERS_MIN: usize = 3;
-/// Fewest letters of a word in which one may be replaced. In a shorter word that usually gives another word.
-const ONE_REPLACED_LETTERS_MIN: usize = 5;
-/// Fewest letters of a word that may have two errors.
-const TWO_ERRORS_LETTERS_MIN: usize = 8;
 
 pub(super) fn is_negated(word: &str) -> bool {
     word.starts_with("un") || word.starts_with("dis")
-}
-
-/// Whether `typed` looks like `word` with a slip of the fingers.
-pub(super) fn is_typing_error(typed: &str, word: &str) -> bool {
-    let letter_count = typed.chars().count();
-
-    match strsim::damerau_levenshtein(typed, word) {
-        0 => true,
-        1 if letter_count >= ONE_REPLACED_LETTERS_MIN => true,
-        // A short word may have a letter too few or too many, or two letters swapped.
-        1 => strsim::hamming(typed, word) != Ok(1) && letter_count > 1,
-        2 => letter_count >= TWO_ERRORS_LETTERS_MIN,
-        _ => false,
-    }
 }
 
 /// The known word that `typed` is the beginning of or a typing error for, unless it means the opposite.

@@ -3,10 +3,12 @@
 //! A pattern is held against the name of a file and of each folder above it, up to where the named paths begin. One with a slash is
 //! held against the end of their paths. Capitals never matter, since a file that is left in is shared with all members.
 
+use std::ffi::OsStr;
 use std::fs::File;
 use std::io::BufReader;
 use std::path::{Path, PathBuf};
 
+use terminal::is_typing_error;
 use unicode_normalization::UnicodeNormalization as _;
 use zip::ZipArchive;
 
@@ -16,6 +18,9 @@ use crate::images::pattern::Pattern;
 
 /// The reason that a report gives for these files.
 pub const EXCLUDED: &str = "excluded";
+
+/// A shorter word is near to too many others, so it has to be in a name exactly.
+const NEAR_WORD_LETTERS_MIN: usize = 3;
 
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Exclusions {
@@ -50,23 +55,37 @@ impl Exclusions {
         let any_matches = |patterns: &[Pattern], text: &Path| {
             patterns.iter().any(|pattern| pattern.matches(&plain_form(&text.to_string_lossy())))
         };
-        let mut names = path.strip_prefix(&self.base).unwrap_or(path).iter();
-        names.any(|name| any_matches(&self.of_names, Path::new(name)))
+        self.searched_names(path).any(|name| any_matches(&self.of_names, Path::new(name)))
             || path.ancestors().any(|above| any_matches(&self.of_paths, above))
+    }
+
+    /// The names in a path that a pattern can exclude.
+    fn searched_names<'a>(&self, path: &'a Path) -> std::path::Iter<'a> {
+        path.strip_prefix(&self.base).unwrap_or(path).iter()
     }
 }
 
-/// A sentence for each pattern that leaves nothing out of these files, folders and archives, since it may be mistyped. Blocks.
+/// A sentence for each pattern that leaves nothing out of these files, folders and archives, but nearly matches a name that stays in.
+/// Such a pattern may be mistyped. One that is far from all names is just not needed this time. Blocks.
 pub fn exclusion_doubts(patterns: &[String], named: &[PathBuf]) -> Vec<String> {
     // A wrong pattern is for the import to refuse.
-    let read = |pattern: &String| {
-        Some((pattern.clone(), Exclusions::new(std::slice::from_ref(pattern), named).ok()?))
+    let Ok(all) = Exclusions::new(patterns, named) else { return Vec::new() };
+    let read = |pattern| {
+        let alone = Exclusions::new(std::slice::from_ref(pattern), named).ok()?;
+        Some(UnusedPattern { typed: pattern, alone, near_name: None })
     };
-    let mut in_vain: Vec<(String, Exclusions)> = patterns.iter().filter_map(read).collect();
-    if in_vain.is_empty() {
-        return Vec::new();
-    }
-    let mut look_at = |path: &Path| in_vain.retain(|(_, exclusions)| !exclusions.excludes(path));
+    let mut unused: Vec<UnusedPattern<'_>> = patterns.iter().filter_map(read).collect();
+
+    let mut look_at = |path: &Path| {
+        if all.excludes(path) {
+            unused.retain(|pattern| !pattern.alone.excludes(path));
+            return;
+        }
+        for pattern in unused.iter_mut().filter(|pattern| pattern.near_name.is_none()) {
+            let mut names = all.searched_names(path).map(OsStr::to_string_lossy);
+            pattern.near_name = names.find(|name| nearly_matches(pattern.typed, name)).map(String::from);
+        }
+    };
 
     find_files(named, &mut |found| match found {
         FoundPath::File(path) | FoundPath::Unsupported(path, _) | FoundPath::PassedOver(path, _) => {
@@ -85,9 +104,49 @@ pub fn exclusion_doubts(patterns: &[String], named: &[PathBuf]) -> Vec<String> {
             .for_each(|name| look_at(&path.join(&*name)));
     }
 
-    let sentence =
-        |(pattern, _)| format!("no photo or folder matches {pattern:?}, so excluding it leaves nothing out");
-    in_vain.into_iter().map(sentence).collect()
+    let sentence = |pattern: UnusedPattern<'_>| {
+        Some(format!(
+            "no photo or folder matches {:?}, so {:?} is not left out",
+            pattern.typed, pattern.near_name?
+        ))
+    };
+    unused.into_iter().filter_map(sentence).collect()
+}
+
+/// A pattern that has left nothing out so far.
+struct UnusedPattern<'a> {
+    typed: &'a str,
+    alone: Exclusions,
+    near_name: Option<String>,
+}
+
+/// Whether the name has each word of the pattern's last part, perhaps misspelt or within a longer word.
+fn nearly_matches(pattern: &str, name: &str) -> bool {
+    let (pattern, name) = (plain_form(pattern), plain_form(name));
+    let (pattern, name) = (Path::new(&pattern), Path::new(&name));
+
+    // An extension is compared only with an extension, since `*.mov` does not mean the folder `Movies`.
+    let (mut typed, mut found) = (words(pattern.file_name()), words(name.file_name()));
+    if let [extension] = words(pattern.extension())[..] {
+        if !words(name.extension()).iter().any(|found| is_typing_error(extension, found)) {
+            return false;
+        }
+        (typed, found) = (words(pattern.file_stem()), words(name.file_stem()));
+    } else if typed.is_empty() {
+        return false;
+    }
+
+    let joined = found.concat();
+    typed.iter().all(|word| match word.chars().count() {
+        ..NEAR_WORD_LETTERS_MIN => found.contains(word),
+        _ => joined.contains(word) || found.iter().any(|found| is_typing_error(word, found)),
+    })
+}
+
+/// The runs of letters and digits in a part of a path.
+fn words(part: Option<&OsStr>) -> Vec<&str> {
+    let text = part.and_then(OsStr::to_str).unwrap_or_default();
+    text.split(|sign: char| !sign.is_alphanumeric()).filter(|word| !word.is_empty()).collect()
 }
 
 /// In small letters, with the accents as a keyboard types them, and with the slashes of Unix.
@@ -119,5 +178,37 @@ mod tests {
             assert_eq!(exclusions.excludes(Path::new(path)), is_excluded, "{pattern} {path}");
         }
         assert!(Exclusions::new(&["[".to_owned()], &named).is_err());
+    }
+
+    #[test]
+    fn a_pattern_nearly_matches_a_name_that_it_may_have_meant() {
+        for (pattern, name) in [
+            ("privat", "Private"),
+            ("priavte/", "private"),
+            ("private", "My private photos"),
+            ("private", "private.jpg"),
+            ("/home/ann/crad/private", "private"),
+            ("CR3", "a.CR3"),
+            (".CR3", "a.CR3"),
+            ("*.jpeg", "a.JPG"),
+            ("Screenshot*", "Screen Shot 2019-01-02.png"),
+            ("Screnshot*.png", "Screenshot_1.png"),
+            ("IMG_042.jpg", "IMG_0042.jpg"),
+        ] {
+            assert!(nearly_matches(pattern, name), "{pattern} {name}");
+        }
+    }
+
+    #[test]
+    fn usual_patterns_are_far_from_usual_names() {
+        let patterns =
+            ["*.CR3", "*.mov", "*.png", "*.NEF", "Screenshot*", "IMG_E*", "* (1).jpg", "._*", "private"];
+        let names =
+            ["DCIM", "100CANON", "IMG_0001.JPG", "IMG_0002.CR2", "Movies", "nefertiti.jpg", "clip.mp4"];
+        for pattern in patterns {
+            for name in names {
+                assert!(!nearly_matches(pattern, name), "{pattern} {name}");
+            }
+        }
     }
 }

@@ -79,7 +79,7 @@ impl Performance {
         let mut own_dirs = vec![invocation.cwd.clone()];
         let (name, story) = match &flags.story {
             Some(typed_path) => {
-                let path = invocation.cwd.join(typed_path);
+                let path = invocation.absolute(typed_path);
                 let name = typed_path.display().to_string();
                 let story = match built_in::named(&name).filter(|_| !path.is_file()) {
                     Some(story) => {
