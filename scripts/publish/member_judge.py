@@ -463,8 +463,8 @@ class Play:
             self.story.append(f"carol: add-user bob --album {album}")
             self.enter(self.carol, album)
             self.carol("add-user", "bob", "--album", album)
-            self.carol(*SYNC, "--album", album)
             self.let_bob_enter(album)
+            self.carol(*SYNC, "--album", album)
         yield
 
         if not send:
