@@ -37,21 +37,20 @@ def camel(name):
 
 
 def arguments(page):
-    """Flags and words of a manual page: (names, value, listed values)."""
+    """Flags and words of a manual page: (names, how many values it takes, listed values)."""
     page = re.sub(r"\\f.|\\\*\(Aq", "", page).replace("\\-", "-")
     for entry in page[page.index(".SH OPTIONS"):].split(".TP\n")[1:]:
         head, _, rest = entry.partition("\n")
         listed = re.findall(r"^\.IP \\\(bu 2\n([^\s:]+)", rest, re.M)
         names = re.findall(r"(?:^|, )(--?[a-z-]+)", head)
-        value = re.search(r"<(.+?)>", head) if names else None
-        yield names, value and value[1], listed
+        yield names, len(re.findall(r"<.+?>", head)) if names else 0, listed
 
 
 def lines(words, page):
     """All lines of one command."""
     long, short, words_before = [], [], []
     spelled = [camel(words[0]), *words[1:]] if words else []
-    for names, value, listed in arguments(page):
+    for names, count, listed in arguments(page):
         if "--help" in names or "--version" in names:
             continue
         if not names:
@@ -59,14 +58,14 @@ def lines(words, page):
                 yield [*words, *words_before, each]
             words_before.append(listed[0] if listed else "x")
             continue
-        values = listed or next(([each] for each in VALUES if value and takes([*words, names[-1], each])), [])
-        assert bool(values) == bool(value), f"no value fits {words} {names}"
+        values = listed or next(([each] for each in VALUES if count and takes([*words, names[-1], *[each] * count])), [])
+        assert bool(values) == bool(count), f"no value fits {words} {names}"
         # Every command takes --color; its values are listed without a command.
         for each in values[1:] if listed and not (words and "--color" in names) else []:
             yield [*words, names[-1], each]
-        long += [names[-1], *values[:1]]
+        long += [names[-1], *values[:1] * count]
         if len(names) > 1:
-            short += [names[0], *values[:1]]
+            short += [names[0], *values[:1] * count]
     yield [*words, *long]
     yield [*spelled, *short]
 

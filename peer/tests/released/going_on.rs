@@ -1,8 +1,8 @@
 //! Today's program goes on with a release's continued album, its set-aside files, its exported tree, its remembered
-//! backup and its watched folder.
+//! backup, its watched folder, its consent for a phone and its noted exports.
 //!
 //! `looks.json` compares answers with those of the release, and would be content with an empty recording. These tests state what
-//! the recording has to contain. The section "Two people work apart" of `calls.txt`, and the two after it, make these things.
+//! the recording has to contain. The section "Two people work apart" of `calls.txt`, and those about Wes, Fay and Tom, make these things.
 
 use std::collections::BTreeMap;
 use std::fs;
@@ -21,13 +21,20 @@ const EARLIER_RELEASES: [&str; 5] = ["4e59e8e", "24355c52", "0cc12e71", "2a58455
 /// The one later release whose recording has no remembered backup and no watched folder.
 const RELEASE_WITHOUT_WATCHING: &str = "1196c062";
 
+/// The later releases whose recordings have no consent for a phone and no noted exports.
+const RELEASES_WITHOUT_CONSENT: [&str; 4] = ["1196c062", "df5cfede", "bc315114", "2ca1cc70"];
+
 /// The photos of the continued album `lake`, each with the member who first added it.
 const LAKE_PHOTOS: [(&str, &str); 3] = [("a.bmp", "kim"), ("c.bmp", "kim"), ("taken.jpg", "kim")];
 
 /// Returns a machine with the recorded homes for each release that has these things.
 fn recorded_machines() -> impl Iterator<Item = Stage> {
+    recorded_machines_except(&[])
+}
+
+fn recorded_machines_except(left_out: &[&str]) -> impl Iterator<Item = Stage> {
     let mut releases = releases();
-    releases.retain(|release| !EARLIER_RELEASES.iter().any(|name| release.ends_with(name)));
+    releases.retain(|release| !EARLIER_RELEASES.iter().chain(left_out).any(|name| release.ends_with(name)));
     assert!(!releases.is_empty(), "only earlier releases are recorded");
 
     releases.into_iter().map(|release| Stage::with_recorded_homes(&release))
@@ -209,7 +216,7 @@ fn an_exported_tree_is_recognised_and_kept_current() {
 
 #[test]
 fn a_backup_is_remembered_and_a_watched_folder_goes_on() {
-    for stage in recorded_machines().filter(|stage| !stage.is_of(RELEASE_WITHOUT_WATCHING)) {
+    for stage in recorded_machines_except(&[RELEASE_WITHOUT_WATCHING]) {
         // The folder gets a new photo. The one that the user has removed from the album must not come back with it.
         fs::copy(stage.path("d.bmp"), stage.path("wes-inbox/d.bmp")).unwrap();
         let answers = play_without_failure(
@@ -227,5 +234,59 @@ fn a_backup_is_remembered_and_a_watched_folder_goes_on() {
         let missing = &answers.answer_to("wes shows status")["further_copies"]["missing"];
         let place = missing[0]["place"]["name"].as_str().unwrap_or_else(|| panic!("no place in {missing}"));
         assert!(place.ends_with("wes-stick"), "{place}");
+    }
+}
+
+#[test]
+fn a_phone_that_was_agreed_to_goes_on_and_a_new_member_still_needs_a_yes() {
+    for stage in recorded_machines_except(&RELEASES_WITHOUT_CONSENT) {
+        let answers = play_without_failure(&stage, "fay shows connections\nfay shows members");
+        let members = &answers.answer_to("fay shows members")["members"];
+        assert_eq!(members.as_array().unwrap().len(), 4, "{members}");
+
+        // Each of the three others and the link were agreed to in another way. Only the album's notes have the yes to Lia.
+        let phone = item_with(&answers.answer_to("fay shows connections")["connections"], "label", "pixel");
+        assert_ne!(phone["is_held"], true, "{phone}");
+        let upload =
+            "fay begins up --ready-file fay.ready\nphone asks PUT d.bmp\nfay retries info d.bmp\nfay ends up";
+        play(&stage, upload);
+
+        // Only the album's notes tell a new computer of the phone.
+        play_without_failure(
+            &stage,
+            "fay runs recovery-words --password-file pw
+            new runs recover fay --vault vault --words-file fay.recovery_words --password-file pw",
+        );
+        for home in ["fay", "new"] {
+            let line = format!("{home} shows add-user bob --album garden");
+            let answers = play(&stage, &line);
+            assert!(
+                answers.answer_to(&line)["error"].to_string().contains("phone"),
+                "{}",
+                answers.answer_to(&line)
+            );
+        }
+    }
+}
+
+#[test]
+fn a_noted_export_is_updated_by_the_same_flags() {
+    const EXPORTS: &str = "tom runs export tom-prints --shown --album studio
+        tom runs export tom-small --size 16 --as web-# --album studio";
+
+    for stage in recorded_machines_except(&RELEASES_WITHOUT_CONSENT) {
+        let read_folders = || ["tom-prints", "tom-small"].map(|folder| files_below(&stage.path(folder)));
+        let recorded = read_folders();
+
+        // The program replaces only a file that its notes have.
+        play_without_failure(&stage, "tom runs filter taken.jpg invert --show --album studio");
+        play_without_failure(&stage, "tom runs filter photo.jpg invert --show --album studio");
+        play_without_failure(&stage, EXPORTS);
+
+        for (before, after) in recorded.iter().zip(read_folders()) {
+            assert_eq!(before.len(), 2);
+            assert_eq!(Vec::from_iter(after.keys()), Vec::from_iter(before.keys()));
+            assert!(before.iter().all(|(name, bytes)| after[name] != *bytes), "a file was not updated");
+        }
     }
 }

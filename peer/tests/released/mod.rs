@@ -8,7 +8,7 @@
 //! | `flags.txt` | a line for each spelling of each command, with all of its flags; only in the newest release |
 //! | `calls.txt` | what people type, from the first account on; written by hand |
 //! | `calls.json` | how each of these lines ended, and the keys that its command answered with; only in the newest release |
-//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account, a household with its vault for all albums, a link with answers, a continued album, set-aside files, a tree of all albums, a remembered backup, a watched folder, a revocation, a paused member, a rehearsed vault, merged edits, a removal at the central |
+//! | `homes/` | what the release had on its disk at the end of `calls.txt`: homes, the central's data, exported images, a backup, a browser's cookie, a vault, a published link, a phone's account, a household with its vault for all albums, a link with answers, a continued album, set-aside files, a tree of all albums, a remembered backup, a watched folder, a revocation, a paused member, a rehearsed vault, merged edits, a removal at the central, the consent for a phone, noted exports |
 //! | `looks.txt` | what people type to look at all of that; written by hand |
 //! | `looks.json` | the answers |
 //! | `files/` | what these lines speak of: generated pictures, a password, a settings file with every key |
@@ -20,6 +20,7 @@
 //! the page's scripts, and for its `problem`, which is in the system's words. What changes as a recording ages is taken out of
 //! `looks.json` too: the `warnings` of a silent phone, what members are told of a guest link that will have ended, and the `copies`
 //! of an image, which leave out a computer that has been silent for 180 days.
+//! What a guest link `gets` is `"…"`, since a later program may give guests less.
 //!
 //! This module has what the tests share. They are in `homes.rs`, which is quick, and in `calls.rs` and
 //! `going_on.rs`, which are slow.

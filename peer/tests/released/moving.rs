@@ -1,6 +1,6 @@
 //! Lets homes work in another folder than the one in which they were recorded.
 //!
-//! A home stores the folders of its vaults, published links, backups and exported trees as whole paths, and for a phone a port and
+//! A home stores the folders of its vaults, published links, backups and exports as whole paths, and for a phone a port and
 //! the inode of its ledger. The settings name a watched folder. None of these holds on the computer that runs the test. Only these
 //! values are replaced, and not by today's libraries: everything around them stays as the release wrote it.
 
@@ -16,10 +16,12 @@ use serde_json::{Value, json};
 
 use crate::released::{phone, read};
 
-const HOMES_WITH_PLACES: [&str; 7] = ["alice", "fay", "gus", "gus/household/mia", "nia", "wes", "xia"];
+const HOMES_WITH_PLACES: [&str; 8] = ["alice", "fay", "gus", "gus/household/mia", "nia", "tom", "wes", "xia"];
 const FILES_WITH_PLACES: [&str; 3] = ["web-space.json", "backup-places.json", "vault-settings.json"];
-/// The folder with the settings of the home that watches a folder.
-const SETTINGS: &str = "wes-config/calotype";
+/// The folders with the settings of the homes that watch a folder.
+const SETTINGS: [&str; 2] = ["wes-config/calotype", "tom-config/calotype"];
+/// The folders of the exports whose files a home has noted.
+const NOTED_EXPORTS: [&str; 2] = ["tom-prints", "tom-small"];
 const HOME_WITH_PHONE: &str = "fay";
 /// Stands in a recording for the folder of all homes.
 const HERE: &str = "{here}";
@@ -66,12 +68,8 @@ fn entries(folder: &Path) -> Vec<PathBuf> {
 
 /// Older recordings have no settings.
 fn replace_in_settings(machine: &Path, old: &str, new: &str) {
-    let folder = machine.join(SETTINGS);
-    if !folder.exists() {
-        return;
-    }
-
-    for file in entries(&folder) {
+    let folders = SETTINGS.iter().map(|name| machine.join(name)).filter(|folder| folder.exists());
+    for file in folders.flat_map(|folder| entries(&folder)) {
         fs::write(&file, read(&file).replace(old, new)).unwrap();
     }
 }
@@ -102,8 +100,20 @@ fn replace_in_places(home: &Path, old: &str, new: &str) {
 
     // The record of a backup or a tree is stored under a hash of its place, and so are the parts of its list of files.
     let records = rows.iter().filter(|(space, ..)| space == "further_copies");
-    let new_hashes: BTreeMap<&[u8], Vec<u8>> =
-        records.map(|(_, key, value)| (&key[..], copy_key(&replaced(value)))).collect();
+    let mut new_hashes: BTreeMap<Vec<u8>, Vec<u8>> =
+        records.map(|(_, key, value)| (key.clone(), copy_key(&replaced(value)))).collect();
+
+    // The notes of an export are stored under a hash of its album and its folder.
+    let mut select = database.prepare("SELECT album FROM albums").unwrap();
+    for album in select.query_map([], |row| row.get::<_, Vec<u8>>(0)).unwrap().map(Result::unwrap) {
+        for folder in NOTED_EXPORTS {
+            let hash_below = |machine: &str| {
+                let path = format!("{machine}/{folder}");
+                blake3::hash(&[&album, path.as_bytes()].concat()).as_bytes().to_vec()
+            };
+            new_hashes.insert(hash_below(old), hash_below(new));
+        }
+    }
 
     for (space, key, value) in &rows {
         let new_hash = key.get(..blake3::OUT_LEN).and_then(|hash| new_hashes.get(hash));

@@ -14,10 +14,11 @@ const PROGRAM: &str = "CALOTYPE_RECORD_PROGRAM";
 /// What lies in a home or a central's folder and is made anew: a reserve of zeros, and the index of a log.
 const NOT_KEPT: [&str; 2] = ["ballast", "central.db-shm"];
 /// What is kept of a machine.
-const KEPT: [&str; 27] = [
+const KEPT: [&str; 32] = [
     "alice", "bob", "laptop", "central", "exported", "stick", "browser", "fay", "vault", "web", "phone",
     "gus", "library", "mailbox", "leo", "nia", "tree", "wes", "wes-config", "wes-inbox", "wes-stick", "xia",
-    "yan", "cabin-vault", "abe", "cal", "pier-vault",
+    "yan", "cabin-vault", "abe", "cal", "pier-vault", "tom", "tom-config", "tom-inbox", "tom-prints",
+    "tom-small",
 ];
 /// The beginning of 2100, in milliseconds since 1970.
 const FAR_AHEAD_MS: u64 = 4_102_444_800_000;
@@ -53,10 +54,6 @@ impl Stage {
             fs::set_permissions(stage.path(viewer), Permissions::from_mode(0o700)).unwrap();
         }
         stage
-    }
-
-    pub(crate) fn is_of(&self, release: &str) -> bool {
-        self.release.ends_with(release)
     }
 
     pub(crate) fn path(&self, name: &str) -> PathBuf {
