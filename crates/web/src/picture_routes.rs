@@ -9,6 +9,10 @@
 //!
 //! The first three take `?turn=90` in place of the album's turn, since among all photos another album's may count.
 //!
+//! A browser shows what it has once loaded from an address without asking again. But what these addresses give depends on the album's
+//! boxes and turns. So the page puts an `edition` into them, which it raises after such a change (`core/editions.js`). Only tiles have
+//! none: with `?exact=true` and a turn, `small/` and `large/` send that very picture or nothing.
+//!
 //! `pictures/` makes the JPEGs, and `clips.rs` the GIFs.
 
 use axum::body::Body;
@@ -41,6 +45,9 @@ pub(crate) struct FilteredQuery {
     #[serde(default)]
     own_boxes: bool,
     turn: Option<u16>,
+    /// It only makes the address another one.
+    #[serde(rename = "edition")]
+    _edition: Option<u32>,
 }
 
 pub(crate) async fn send_filtered_picture(
@@ -50,7 +57,7 @@ pub(crate) async fn send_filtered_picture(
     query: Result<Query<FilteredQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Outcome {
-    let Query(FilteredQuery { recipe, plays_clip, own_boxes, side, turn }) =
+    let Query(FilteredQuery { recipe, plays_clip, own_boxes, side, turn, .. }) =
         query.map_err(|_| usage_failure("there is no recipe, or side is no number"))?;
     if side.is_some_and(|side| !(FILTERED_SIDE_MIN..=PICTURE_SIDE_MAX).contains(&side)) {
         return Err(usage_failure(&format!("side is from {FILTERED_SIDE_MIN} to {PICTURE_SIDE_MAX}")).into());
@@ -98,19 +105,21 @@ pub(crate) async fn send_small_picture(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
-    turn: Result<Query<TurnQuery>, QueryRejection>,
+    query: Result<Query<PictureQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Outcome {
-    send_picture(&gallery, &album, &hash, Size::Small, turn.ok(), Covering::ByEdit, &headers).await
+    let Query(query) = query.unwrap_or_default();
+    let covering = if query.exact { Covering::Refused } else { Covering::ByEdit };
+    send_picture(&gallery, &album, &hash, Size::Small, query.turn, covering, &headers).await
 }
 
-#[derive(Deserialize)]
-pub(crate) struct TurnQuery {
-    turn: u16,
-}
-
-#[derive(Deserialize)]
-pub(crate) struct LargeQuery {
+/// The query of `small/…` and `large/…`.
+#[derive(Default, Deserialize)]
+pub(crate) struct PictureQuery {
+    pub turn: Option<u16>,
+    /// Whether the page takes it for the picture that the album shows, and no other may ever come from this address.
+    #[serde(default)]
+    exact: bool,
     #[serde(default)]
     side: u32,
     /// Whether it is only a sharper small picture, as for a face. Otherwise the user has asked for this very file.
@@ -130,24 +139,26 @@ enum Covering {
     ByBoxes,
     /// The original as it is.
     None,
+    /// Nothing, because the page's list is outdated.
+    Refused,
 }
 
 pub(crate) async fn send_large_picture(
     State(gallery): GalleryState,
     InAlbum(album): InAlbum,
     Path(hash): Path<String>,
-    query: Result<Query<LargeQuery>, QueryRejection>,
-    turn: Result<Query<TurnQuery>, QueryRejection>,
+    query: Result<Query<PictureQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Outcome {
-    let is_zoomed = query.as_ref().is_ok_and(|query| query.side > PICTURE_SIDE_MAX);
+    let Query(query) = query.unwrap_or_default();
     let covering = match query {
-        Ok(query) if query.covered => Covering::ByEdit,
-        Ok(query) if query.with_boxes => Covering::ByBoxes,
+        PictureQuery { exact: true, .. } => Covering::Refused,
+        PictureQuery { covered: true, .. } => Covering::ByEdit,
+        PictureQuery { with_boxes: true, .. } => Covering::ByBoxes,
         _ => Covering::None,
     };
-    let size = if is_zoomed { Size::Zoomed } else { Size::Large };
-    send_picture(&gallery, &album, &hash, size, turn.ok(), covering, &headers).await
+    let size = if query.side > PICTURE_SIDE_MAX { Size::Zoomed } else { Size::Large };
+    send_picture(&gallery, &album, &hash, size, query.turn, covering, &headers).await
 }
 
 async fn send_picture(
@@ -155,16 +166,21 @@ async fn send_picture(
     album: &str,
     hash: &str,
     size: Size,
-    turn: Option<Query<TurnQuery>>,
+    turn: Option<u16>,
     covering: Covering,
     headers: &HeaderMap,
 ) -> Outcome {
     let Gallery { node, pictures, clips, .. } = gallery;
     let image = match covering {
         Covering::ByEdit => pictures.find_with_boxes(node, album, hash).await?,
-        Covering::ByBoxes | Covering::None => pictures.find(node, album, hash).await?,
+        Covering::ByBoxes | Covering::None | Covering::Refused => pictures.find(node, album, hash).await?,
     };
-    let image = turned(image, turn.map(|query| query.turn));
+    let image = turned(image, turn);
+
+    if image.lacks_box && covering == Covering::Refused {
+        let why = "a part of this picture is hidden by now";
+        return Err(Failure::new(Code::NotFound, why, "look at the album again").into());
+    }
 
     // Only an original is sent uncovered. A version from before a box is made again, with that box.
     if image.lacks_box && (image.is_version || covering == Covering::ByBoxes) {
@@ -186,10 +202,11 @@ pub(crate) async fn send_still_picture(
     album: &str,
     hash: &str,
     size: Size,
+    turn: Option<u16>,
     headers: &HeaderMap,
 ) -> Outcome {
     let Gallery { node, pictures, .. } = gallery;
-    let image = pictures.find(node, album, hash).await?;
+    let image = turned(pictures.find(node, album, hash).await?, turn);
 
     send_jpeg(headers, &image, &format!("{size:?}"), Box::pin(pictures.get(node, album, &image, size))).await
 }

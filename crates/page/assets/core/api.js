@@ -2,6 +2,7 @@
 
 import { confirmAdmitting } from "./admitting.js";
 import { confirmCredentials } from "./credentials.js";
+import { editionQuery } from "./editions.js";
 import { confirmFeeders } from "./feeders.js";
 import { t } from "./language.js";
 import { learnNames } from "./names.js";
@@ -146,7 +147,7 @@ export class Api {
    * @param {Query} [query]
    */
   url(path, query) {
-    const given = Object.entries(query ?? {}).filter(([, value]) => value !== null && value !== undefined);
+    const given = Object.entries({ ...editionQuery(path, query), ...query }).filter(([, value]) => value !== null && value !== undefined);
     const search = String(new URLSearchParams(given.map(([name, value]) => [name, String(value)])));
     return `${this.id ? `albums/${encodeURIComponent(this.id)}/` : ""}${path}${search && `?${search}`}`;
   }

@@ -168,7 +168,7 @@
  * }} Routes
  */
 
-/** @typedef {Omit<Rust.Tile, "author"> & Partial<Rust.Tile> & {is_favourite?: boolean}} Tile One picture of the timeline. A stack is one tile. */
+/** @typedef {Omit<Rust.Tile, "author"> & Partial<Rust.Tile> & {is_favourite?: boolean, isUnlisted?: boolean}} Tile One picture of the timeline. A stack is one tile. */
 
 /**
  * The answer of `api/me`. The router keeps it current while a view is shown. A guest has no user and no role.

@@ -1,6 +1,7 @@
 // All filters and styles of the catalog as small pictures of the photo, in groups. Choosing one changes the draft.
 
 import { h, icon } from "../core/dom.js";
+import { onNewEdition } from "../core/editions.js";
 import { toast } from "../core/feedback.js";
 import { isEnglish, t } from "../core/language.js";
 import { SLIDERS } from "./adjust.js";
@@ -75,15 +76,17 @@ export function lookList(session, group) {
  * @param {Session} session
  * @param {Look} look
  */
-function lookButton({ api, catalog, draft, thumbnails }, { filter, step }) {
+function lookButton({ api, catalog, draft, thumbnails, signal }, { filter, step }) {
   const name = stepName(step);
   const takesPhoto = TAKE_A_PHOTO.includes(step);
   const picture = h("img", { alt: "", draggable: "false" });
   /** @type {(shown: string) => void} */
   const showSample = (shown) => thumbnails.add(picture, `resize:${TILE_SIDE}+${shown}`, TILE_SIDE);
   const needsNoSample = takesPhoto || ["resize", "flip"].includes(filter.name);
-  if (needsNoSample) picture.src = api.picture("small", draft.photo);
-  else showSample(step);
+  const showPlain = () => picture.dataset.state || (picture.src = api.picture("small", draft.photo));
+  if (!needsNoSample) showSample(step);
+  showPlain();
+  onNewEdition(showPlain, signal);
 
   /** @param {string} chosen */
   const put = (chosen) => {

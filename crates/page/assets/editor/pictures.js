@@ -2,6 +2,7 @@
 
 import { ApiError } from "../core/api.js";
 import { h } from "../core/dom.js";
+import { onNewEdition } from "../core/editions.js";
 import { errorText } from "../core/feedback.js";
 import { countGeometrySteps, resultSize } from "./geometry.js";
 import { filterOf } from "./names.js";
@@ -27,7 +28,8 @@ const REQUESTS_MAX = 2;
  */
 export async function fetchFiltered(api, { hash, turn, own_boxes }, { recipe, side, signal }) {
   const noAnswer = () => Promise.reject(new ApiError({ code: signal.aborted ? "stopped" : "offline", message: "calotype does not answer" })); // untranslated
-  const response = await fetch(api.url(`filtered/${hash}`, { recipe, side, turn, own_boxes }), { signal }).catch(noAnswer);
+  // A fetch always asks the node, which makes no picture again that has stayed the same. An edition would only prevent that.
+  const response = await fetch(api.url(`filtered/${hash}`, { recipe, side, turn, own_boxes, edition: null }), { signal }).catch(noAnswer);
   if (!response.ok) throw new ApiError((await response.json().catch(noAnswer)).error);
   return URL.createObjectURL(await response.blob().catch(noAnswer));
 }
@@ -56,8 +58,9 @@ export function quickRecipe(catalog, photo, steps) {
  */
 export function toolPicture({ api, draft, signal }, steps) {
   // It stands in until the right picture is there, and must not show what the boxes cover.
-  const plain = () => api.picture("large", draft.photo, { covered: steps().some(isBox) || null });
+  const plain = () => api.picture("large", draft.photo, { covered: steps().some(isBox) || null, with_boxes: !draft.photo.own_boxes });
   const picture = h("img", { class: "tool-picture", src: plain(), alt: draft.photo.name, draggable: "false" });
+  /** @type {string | null} */
   let wanted = "";
   let request = new AbortController();
 
@@ -81,6 +84,10 @@ export function toolPicture({ api, draft, signal }, steps) {
   const observer = new IntersectionObserver(follow);
   observer.observe(picture);
   draft.follow(follow);
+  onNewEdition(() => {
+    wanted = null;
+    follow();
+  }, signal);
   signal.addEventListener("abort", () => {
     observer.disconnect();
     request.abort();
@@ -93,6 +100,8 @@ export function toolPicture({ api, draft, signal }, steps) {
 export class Thumbnails {
   /** @type {Map<Element, {recipe: string, side: number}>} In the order of adding. */
   #waiting = new Map();
+  /** @type {Map<Element, {recipe: string, side: number}>} Also those that are filled. */
+  #all = new Map();
   /** @type {Set<Element>} */
   #inSight = new Set();
   /** @type {string[]} */
@@ -115,6 +124,10 @@ export class Thumbnails {
     this.#api = api;
     this.#photo = photo;
     this.#signal = signal;
+    onNewEdition(() => {
+      this.#waiting = new Map(this.#all);
+      this.#loadNext();
+    }, signal);
     signal.addEventListener("abort", () => {
       this.#observer.disconnect();
       this.#waiting.clear();
@@ -132,6 +145,7 @@ export class Thumbnails {
     picture.dataset.state = "waiting";
     picture.src = this.#api.picture("small", this.#photo);
     this.#waiting.set(picture, { recipe, side });
+    this.#all.set(picture, { recipe, side });
     this.#observer.observe(picture);
     this.#loadNext();
   }

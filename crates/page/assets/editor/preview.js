@@ -3,8 +3,8 @@
 
 import { ApiError } from "../core/api.js";
 import { h } from "../core/dom.js";
+import { onNewEdition } from "../core/editions.js";
 import { t } from "../core/language.js";
-import { onReconnect } from "../core/news.js";
 import { compareSlider } from "../viewer/compare.js";
 import { clamp, resultSize } from "./geometry.js";
 import { recipeName } from "./names.js";
@@ -42,8 +42,10 @@ export class Preview {
     this.#onError = onError;
     this.#picture.src = session.api.picture("small", session.draft.photo);
     listenForGray(session, this.#picture);
-    onReconnect(() => {
+    // An edition also begins when the node is back.
+    onNewEdition(() => {
       this.#tried = null;
+      this.#before.recipe = "";
       this.update();
     }, session.signal);
     session.signal.addEventListener("abort", () => {
@@ -67,7 +69,7 @@ export class Preview {
       const needsFullSize = draft.steps.some(isStyle) && draft.side > words.style_side;
       const quick = needsFullSize ? null : quickRecipe(catalog, draft.photo, draft.steps);
       try {
-        if (!recipe) await this.#show(api.picture("large", draft.photo), recipe);
+        if (!recipe) await this.#show(api.picture("large", draft.photo, { with_boxes: !draft.photo.own_boxes }), recipe);
         else if (quick) await this.#load(quick, recipe, quick === recipe ? this.#side() : QUICK_SIDE, signal);
         isExact = quick === recipe;
       } catch {

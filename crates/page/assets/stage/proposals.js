@@ -15,14 +15,16 @@ import { AS_IT_IS, algorithmPicture, ballotsOf } from "./state.js";
  * @param {import("./view.js").Scene} scene
  * @param {(recipe: string) => void} onVote
  */
-export function proposalList({ api, catalog, photo, thumbnails }, onVote) {
+export function proposalList({ api, catalog, baseOf }, onVote) {
   const element = h("div", { class: "stage-proposals", role: "group", "aria-label": t("Suggestions") });
-  element.style.setProperty("--ratio", String(photo.width / photo.height || 1.5));
+  const { width, height } = baseOf(AS_IT_IS).photo;
+  element.style.setProperty("--ratio", String(width / height || 1.5));
   /** @type {Map<string, {button: HTMLButtonElement, tally: HTMLElement}>} They stay, and so do their pictures and the focus. */
   const cards = new Map();
 
   /** @type {(recipe: string, version: Entry | undefined) => HTMLElement} */
   const pictureOf = (recipe, version) => {
+    const { photo, thumbnails } = baseOf(recipe);
     if (recipe === AS_IT_IS) return h("img", { alt: "", src: api.picture("large", photo, { with_boxes: true }) });
     if (version) return h("img", { alt: "", src: api.picture(version.local ? "large" : "small", version) });
     if (isAlgorithm(recipe)) return h("span", { class: "stage-unseen" }, icon("sparkle"), h("span", null, t("The picture has not reached this computer yet.")));

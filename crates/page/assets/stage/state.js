@@ -29,6 +29,7 @@ import { isAlgorithm } from "../editor/names.js";
  *   with it.
  * @property {string | null} result The name under which it was kept.
  * @property {{hash: string, name: string}} [next_picture] From which the next vote starts, unless that is the one on the stage.
+ * @property {{hash: string, name: string}} [newer_picture] During a vote: what the album has come to show in its place.
  * @property {Record<string, any>[]} events
  * @property {string} now The node's time.
  * @property {boolean} [isShownEdit] Whether the picture is the edit that the album shows of a photo. The page adds it.

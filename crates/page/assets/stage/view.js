@@ -14,7 +14,7 @@ import { duration } from "../core/text.js";
 import { loadBackgrounds } from "../editor/backgrounds.js";
 import { Catalog } from "../editor/catalog.js";
 import { withClashSettled } from "../editor/clash.js";
-import { isAlgorithm } from "../editor/names.js";
+import { filterOf, isAlgorithm, stepsOf } from "../editor/names.js";
 import { loadPhoto } from "../editor/photo.js";
 import { Thumbnails } from "../editor/pictures.js";
 import { eventList } from "./events.js";
@@ -26,15 +26,24 @@ import { stageWords } from "./words.js";
 
 /** @import { Api } from "../core/api.js" */
 /** @import { Me } from "../core/types.js" */
+/** @import { Photo } from "../editor/photo.js" */
 /** @import { Stage } from "./state.js" */
 
 /**
- * What the parts of the stage share while one photo is on it.
- * @typedef {{api: Api, catalog: Catalog, photo: import("../editor/photo.js").Photo, thumbnails: Thumbnails, signal: AbortSignal}} Scene
+ * What the parts of the stage share while one photo is on it, and the album shows the same of that photo.
+ * @typedef {object} Scene
+ * @property {Api} api
+ * @property {Catalog} catalog
+ * @property {Photo} photo The picture on the stage.
+ * @property {Photo | null} newer What the album has come to show in its place: the kept result, or somebody's edit.
+ * @property {(recipe: string) => {photo: Photo, thumbnails: Thumbnails}} baseOf The picture on which a proposal is drawn.
+ * @property {AbortSignal} signal
  */
 
 /** News after which somebody else may be here, or the photo may have arrived or be turned. */
 const OTHER_NEWS = ["peer-joined", "peer-left", "member-added", "member-removed", "image-added", "image-removed", "bytes-ready", "noted"];
+/** Their numbers count the pixels of the picture for which they were proposed. */
+const PLACED_FILTERS = ["hide", "crop", "unskew", "straighten"];
 const CLOCK_MS = 250;
 /** Members whose avatars are shown; further ones are counted. */
 const SHOWN_MEMBERS_MAX = 8;
@@ -58,27 +67,33 @@ export async function show(root, { api, me, signal }) {
     /** @type {[Stage, import("../core/types.js").Home]} */
     const [stage, { albums }] = await Promise.all([api.get("api/stage", {}, signal), home.get("api/home", {}, signal)]);
     const photo = stage.image && stage.hash ? await loadPhoto(api, { hash: stage.hash, name: stage.image }).catch(unlessMissing) : null;
+    const later = stage.newer_picture ?? stage.next_picture;
+    const newer = later ? await loadPhoto(api, later).catch(unlessMissing) : null;
     await loadBackgrounds(api, recipesOf(stage));
     if (photo) {
       const { image, versions } = await api.get(`api/image/${photo.hash}`, {}, signal);
       stage.isShownEdit = image.stack?.shows?.hash === photo.hash;
       stage.versions = versions;
       // The rows that members make together have the winner on top of an edit, whereas it will replace the look of that edit.
-      if (image.recipe) stage.made = null;
+      // They also lack what the photo has got since.
+      if (image.recipe || newer) stage.made = null;
     }
 
     if (number !== loads || signal.aborted) return;
-    const key = JSON.stringify([stage.image, photo]);
+    const isKept = Boolean(newer && stage.result);
+    const key = JSON.stringify([stage.image, photo, newer, isKept]);
+    const hadFocus = root.contains(document.activeElement);
     if (key !== shown?.key) {
       shown?.end.abort();
       const end = new AbortController();
-      const scene = photo && { api, catalog, photo, thumbnails: new Thumbnails(api, photo, end.signal), signal: end.signal };
+      const scene = photo && sceneOf({ api, catalog, photo, newer, signal: end.signal }, isKept);
       const open = scene && openStage(scene, me, act, proposer);
       fill(root, open?.element ?? noPhoto(api, stage, act));
       shown = { key, end, show: open?.show };
     }
     const members = albums.find((album) => album.id === api.id)?.members ?? [];
     shown.show?.(stage, members.flatMap(({ name, online }) => (online ? name : [])));
+    if (hadFocus && !root.contains(document.activeElement)) root.querySelector("h2")?.focus();
   }
 
   /** @type {import("./proposer.js").Act} */
@@ -91,6 +106,21 @@ export async function show(root, { api, me, signal }) {
 
   keepCurrent(load, (notice) => isStageNews(notice, { api, me }) || OTHER_NEWS.includes(notice.kind), signal);
   await load();
+}
+
+/**
+ * A winner merges with what the album shows by then, so the proposals are drawn on that. A kept result has the winner already.
+ * @param {Omit<Scene, "baseOf">} parts
+ * @param {boolean} isKept
+ * @returns {Scene}
+ */
+function sceneOf(parts, isKept) {
+  const { api, photo, newer, signal } = parts;
+  const onStage = { photo, thumbnails: new Thumbnails(api, photo, signal) };
+  const inAlbum = newer && !isKept ? { photo: newer, thumbnails: new Thumbnails(api, newer, signal) } : onStage;
+
+  const isPlaced = (/** @type {string} */ step) => PLACED_FILTERS.includes(filterOf(step));
+  return { ...parts, baseOf: (recipe) => (stepsOf(recipe).some(isPlaced) ? onStage : inAlbum) };
 }
 
 /** @type {(error: {code?: string}) => Promise<null> | null} */

@@ -17,7 +17,7 @@ import { AS_IT_IS, algorithmPicture, keptVersion } from "./state.js";
 const SIDE_MAX = 2048;
 
 /** @param {import("./view.js").Scene} scene */
-export function winnerPicture({ api, catalog, photo, signal }) {
+export function winnerPicture({ api, catalog, photo: onStage, newer, baseOf, signal }) {
   const element = h("div", { class: "stage-picture", role: "img" });
   const status = h("p", { class: "stage-making", role: "status" });
   /** @type {string | null} What the layers are made for. */
@@ -28,7 +28,7 @@ export function winnerPicture({ api, catalog, photo, signal }) {
   let drawStrips = null;
 
   /** @param {string} recipe */
-  const original = (recipe) => h("img", { src: api.picture("large", photo, { covered: true }), alt: "", class: recipe ? "pale" : null });
+  const original = (recipe) => h("img", { src: api.picture("large", baseOf(recipe).photo, { covered: true }), alt: "", class: recipe ? "pale" : null });
 
   /**
    * Shows the recipe on a smaller copy, until the whole is made.
@@ -36,6 +36,7 @@ export function winnerPicture({ api, catalog, photo, signal }) {
    * @param {string} recipe
    */
   async function sketch(below, recipe) {
+    const { photo } = baseOf(recipe);
     const quick = quickRecipe(catalog, photo, stepsOf(recipe));
     if (!quick || quick === recipe) return;
     const wanted = { recipe: quick, side: QUICK_SIDE, signal: stop.signal };
@@ -48,6 +49,7 @@ export function winnerPicture({ api, catalog, photo, signal }) {
   /** @type {(recipe: string, below: HTMLElement) => HTMLElement} */
   function madeHere(recipe, below) {
     const { signal: stopped } = stop;
+    const { photo } = baseOf(recipe);
     const query = { recipe, side: SIDE_MAX, turn: photo.turn, moves: true };
     const load = () => {
       below.remove();
@@ -71,12 +73,12 @@ export function winnerPicture({ api, catalog, photo, signal }) {
   function showFiltered(recipe, made) {
     const below = original(recipe);
     const canvas = recipe && made ? h("canvas", { width: 0, height: 0 }) : null;
-    drawStrips = canvas && stripDrawer(canvas, (row) => api.url(`made/${photo.hash}/${row}`), photo.turn, () => below.remove());
+    drawStrips = canvas && stripDrawer(canvas, (row) => api.url(`made/${onStage.hash}/${row}`, { recipe }), onStage.turn, () => below.remove());
     if (recipe) sketch(below, recipe);
     fill(element, below, canvas ?? (recipe ? madeHere(recipe, below) : null));
   }
 
-  /** @type {(recipe: string, version: import("../viewer/image.js").Entry | undefined) => void} */
+  /** @type {(recipe: string, version: {hash: string, local?: boolean} | undefined) => void} */
   function showVersion(recipe, version) {
     drawStrips = null;
     fill(element, original(recipe));
@@ -97,7 +99,9 @@ export function winnerPicture({ api, catalog, photo, signal }) {
     const { style, made } = stage;
     const recipe = style && style !== AS_IT_IS ? style : "";
     // An earlier release has the picture made again when it keeps it.
-    const version = isAlgorithm(recipe) ? (keptVersion(stage) ?? algorithmPicture(stage, recipe)) : undefined;
+    const ofAlgorithm = isAlgorithm(recipe) ? (keptVersion(stage) ?? algorithmPicture(stage, recipe)) : undefined;
+    // What was kept may have merged with a later edit, so it is not made again here.
+    const version = stage.result && newer ? newer : ofAlgorithm;
     const sources = [version?.hash, version?.local, !!made, backgroundOf(recipe)];
     const wanted = recipe && JSON.stringify([recipe, sources]);
     if (wanted !== shown) {
@@ -105,9 +109,9 @@ export function winnerPicture({ api, catalog, photo, signal }) {
       stop.abort();
       stop = new AbortController();
       fill(status);
-      if (isAlgorithm(recipe)) showVersion(recipe, version);
+      if (version || isAlgorithm(recipe)) showVersion(recipe, version);
       else showFiltered(recipe, made);
-      element.setAttribute("aria-label", recipe ? t("{name} with {look}", { name: photo.name, look: proposalName(recipe) }) : photo.name);
+      element.setAttribute("aria-label", recipe ? t("{name} with {look}", { name: onStage.name, look: proposalName(recipe) }) : onStage.name);
     }
     if (!drawStrips || !made) return;
     drawStrips(made);

@@ -3,6 +3,7 @@
 
 import { ApiError } from "../core/api.js";
 import { h } from "../core/dom.js";
+import { exactQuery } from "../core/editions.js";
 import { Layout, tilesOfDay } from "./layout.js";
 import { shapeFor } from "./rows.js";
 import { Scroller } from "./scroller.js";
@@ -321,7 +322,7 @@ export class Grid {
           const shown = oldTiles.get(key) ?? new TileElement();
           this.#tiles.set(key, shown);
           shown.offset = offset;
-          if (shown.tile || !this.#scroller.isRushing) shown.show(tile, linkOf(tile), api.picture("small", tile), isInSight);
+          if (shown.tile || !this.#scroller.isRushing) shown.show(tile, linkOf(tile), api.picture("small", tile, exactQuery(tile)), isInSight);
           else if (!oldTiles.has(key)) shown.label(tile, linkOf(tile));
           choice?.mark(shown.element, tile);
           put(shown.element, [left, y, cell.width, row.height]);

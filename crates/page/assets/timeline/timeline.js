@@ -1,6 +1,7 @@
 // An album's timeline under its head, as members and guests see it. This file joins the parts.
 
 import { button, emptyState, fill, h } from "../core/dom.js";
+import { exactQuery } from "../core/editions.js";
 import { showError } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { beforeLeaving } from "../core/memory.js";
@@ -68,7 +69,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
   const placeKey = () => (me.guest ? `${me.album}${listAddress.slice(base.length)}` : listAddress);
   const { offset: start, y } = await loadAtKeptPlace(placeKey(), tiles);
   // These pictures load while the page is built.
-  for (const tile of await tiles.range(start, start + PICTURES_EARLY).catch(() => [])) sources.show(new Image(), api.picture("small", tile));
+  for (const tile of await tiles.range(start, start + PICTURES_EARLY).catch(() => [])) sources.show(new Image(), api.picture("small", tile, exactQuery(tile)));
   signal.throwIfAborted();
 
   const choice = me.guest && !me.may_download ? null : new Choice(tiles, () => showChoice());

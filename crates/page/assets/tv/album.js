@@ -66,7 +66,7 @@ function loadPhotos(position, done) {
   });
 }
 
-/** The turn only makes the address another one. @param {"small" | "large"} size @param {Photo} photo */
+/** An address has one file and one turn, and so always gives the same picture. @param {"small" | "large"} size @param {Photo} photo */
 function pictureAddress(size, photo) {
   return address(size + "/" + photo.hash + "?turn=" + photo.turn);
 }

@@ -1,6 +1,7 @@
 // What the viewer knows about one image, and about who looks at it.
 
 import { turnInAddress } from "../core/api.js";
+import { exactQuery } from "../core/editions.js";
 import { isAtLeast } from "../core/rights.js";
 
 /** @import { ImageDetails, ImageEntry } from "../../replies.js" */
@@ -24,7 +25,7 @@ import { isAtLeast } from "../core/rights.js";
 export function tileOf({ hash, name, width, height, turn = 0, taken, media, local = true, copies = 0 }) {
   const kind = media?.startsWith("video/") ? "film" : media === "image/gif" ? "clip" : "photo";
   const shown = turn % 180 ? { width: height, height: width } : { width, height };
-  return { hash, name, ...shown, turn, taken, kind, local, copies };
+  return { hash, name, ...shown, turn, taken, kind, local, copies, isUnlisted: true };
 }
 
 /**
@@ -44,7 +45,8 @@ export function shownTileOf(entry) {
  * @param {Record<string, string | number>} [query]
  */
 export function pictureUrl(api, size, tile, query) {
-  return api.url(`${size}/${(tile.shows ?? tile).hash}`, { turn: turnInAddress(tile), ...query });
+  const ofTile = tile.isUnlisted ? { turn: turnInAddress(tile) } : exactQuery(tile);
+  return api.url(`${size}/${(tile.shows ?? tile).hash}`, { ...ofTile, ...query });
 }
 
 /** Differs between two tiles if their pictures do. @param {Tile} tile */

@@ -14,7 +14,7 @@ use serde_json::{Value, json};
 use super::{Admitted, television_with};
 use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{not_for_other_pages, single_value, text_response};
-use crate::picture_routes::send_still_picture;
+use crate::picture_routes::{PictureQuery, send_still_picture};
 use crate::pictures::Size;
 use crate::responses::{Answer, Outcome, plain_json, response};
 use crate::{Gallery, GalleryState, films};
@@ -155,12 +155,22 @@ fn photo_of(tile: &Tile) -> Value {
     })
 }
 
-async fn send_small_picture(State(gallery): GalleryState, tv: Admitted, headers: HeaderMap) -> Outcome {
-    send_still_picture(&gallery, &tv.album, &tv.hash, Size::Small, &headers).await
+async fn send_small_picture(
+    State(gallery): GalleryState,
+    tv: Admitted,
+    Query(query): Query<PictureQuery>,
+    headers: HeaderMap,
+) -> Outcome {
+    send_still_picture(&gallery, &tv.album, &tv.hash, Size::Small, query.turn, &headers).await
 }
 
-async fn send_large_picture(State(gallery): GalleryState, tv: Admitted, headers: HeaderMap) -> Outcome {
-    send_still_picture(&gallery, &tv.album, &tv.hash, Size::Television, &headers).await
+async fn send_large_picture(
+    State(gallery): GalleryState,
+    tv: Admitted,
+    Query(query): Query<PictureQuery>,
+    headers: HeaderMap,
+) -> Outcome {
+    send_still_picture(&gallery, &tv.album, &tv.hash, Size::Television, query.turn, &headers).await
 }
 
 async fn send_film(State(gallery): GalleryState, tv: Admitted, request: Parts) -> Outcome {

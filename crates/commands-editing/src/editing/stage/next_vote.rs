@@ -22,13 +22,14 @@ struct Decisions {
     /// The result's file, and its name.
     kept: Option<(BlobHash, String)>,
     kept_at: u64,
+    is_voting: bool,
 }
 
 impl Decisions {
-    /// `None` if no stage is open, and while a vote is: its picture cannot change.
-    fn between_votes(node: &Node, id: AlbumId) -> Option<Self> {
+    /// `None` if no stage is open.
+    fn of(node: &Node, id: AlbumId) -> Option<Self> {
         let stage = node.stages.of(&id)?;
-        let show = stage.show().filter(|show| !show.round.as_ref().is_some_and(|round| round.is_open))?;
+        let show = stage.show()?;
 
         let last_time_of = |is_wanted: fn(&MemberAct) -> bool| {
             let mut events = stage.events().rev();
@@ -41,6 +42,7 @@ impl Decisions {
             opened_at: last_time_of(|act| matches!(act, MemberAct::Open { .. })),
             kept: show.kept.clone(),
             kept_at: last_time_of(|act| matches!(act, MemberAct::Keep { .. })),
+            is_voting: show.round.as_ref().is_some_and(|round| round.is_open),
         })
     }
 
@@ -78,11 +80,25 @@ impl Decisions {
     }
 }
 
-/// The picture that has to come onto the stage before the next vote, if that is not there already.
+/// The picture that has to come onto the stage before the next vote, if that is not there already. The picture of an open vote
+/// cannot change.
 pub(super) async fn next_picture(node: &Handle, id: AlbumId) -> Result<Option<ImageView>> {
-    let Some(decisions) = node.with(move |node| Decisions::between_votes(node, id)).await? else {
-        return Ok(None);
-    };
+    let decisions = node.with(move |node| Decisions::of(node, id)).await?;
+    picture_after(node, id, decisions.filter(|decisions| !decisions.is_voting)).await
+}
+
+/// As [`next_picture`], but also while a vote is open.
+pub(super) async fn newest_picture(node: &Handle, id: AlbumId) -> Result<Option<ImageView>> {
+    let decisions = node.with(move |node| Decisions::of(node, id)).await?;
+    picture_after(node, id, decisions).await
+}
+
+async fn picture_after(
+    node: &Handle,
+    id: AlbumId,
+    decisions: Option<Decisions>,
+) -> Result<Option<ImageView>> {
+    let Some(decisions) = decisions else { return Ok(None) };
 
     let find_picture = move |node: &Snapshot| {
         let album = node.engine.album(&id)?;

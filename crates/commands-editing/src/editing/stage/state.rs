@@ -5,7 +5,7 @@
 use lab_client::AlgorithmCall;
 use messages::News;
 
-use super::next_vote::next_picture;
+use super::next_vote::{newest_picture, next_picture};
 use crate::editing::filter::FilterRemarks;
 use crate::editing::lab_hints::warn_of_filter_in_text;
 use crate::editing::stage_made::StageMade;
@@ -52,6 +52,9 @@ pub struct StageState {
     /// The picture from which the next vote starts, unless that is the one on the stage.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub next_picture: Option<PageImage>,
+    /// While a vote is open: the picture that the album has come to show since the stage was opened. The winner will merge with it.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub newer_picture: Option<PageImage>,
     /// For each of the named pictures that is an edit: the name of its photo.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub photos: BTreeMap<String, String>,
@@ -162,7 +165,7 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
     })
 }
 
-/// Fills in `edit_of`, `next_picture` and `photos`, which may take too long for the node's loop.
+/// Fills in `edit_of`, `next_picture`, `newer_picture` and `photos`, which may take too long for the node's loop.
 pub(super) async fn add_pictures(node: &Handle, id: AlbumId, state: &mut StageState) -> Result<()> {
     let Some(picture) = state.hash.as_deref().and_then(BlobHash::from_hex) else {
         return Ok(());
@@ -180,8 +183,11 @@ pub(super) async fn add_pictures(node: &Handle, id: AlbumId, state: &mut StageSt
     };
     state.edit_of = node.read_snapshot(find_photo).await?;
 
-    let next = next_picture(node, id).await?;
-    state.next_picture = next.map(|view| PageImage { hash: view.image.hash.hex(), name: view.name });
+    let named = |view: crdt::ImageView| PageImage { hash: view.image.hash.hex(), name: view.name };
+    match state.seconds_to_vote() {
+        Some(_) => state.newer_picture = newest_picture(node, id).await?.map(named),
+        None => state.next_picture = next_picture(node, id).await?.map(named),
+    }
 
     let next = state.next_picture.iter().map(|next| &next.name);
     let names: Vec<String> = state.image.iter().chain(&state.result).chain(next).cloned().collect();

@@ -108,7 +108,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
          events",
     )
     .visitor_details("edit_of nobody_found same_file_as edited links_of_others public_links unchanged hint")
-    .full_details("next_picture keep_id unedited replaced lab_notes first_frame_only"),
+    .full_details("next_picture newer_picture keep_id unedited replaced lab_notes first_frame_only"),
     reply::<VersionVerdict>(
         "album name hash source version_of recipe pixel_engine verified differs step why",
     ),
