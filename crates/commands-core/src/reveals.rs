@@ -1,6 +1,7 @@
 //! What a request can reveal that the user may have wanted to keep to themselves. Each command has to declare it
 //! (`Command::REVEALS`), and the node carries such a request out only with consent.
 
+use crdt::id::{AlbumId, BlobHash};
 use node::run::Snapshot;
 use serde::{Deserialize, Serialize};
 
@@ -44,6 +45,12 @@ pub struct UncoveredPhoto {
     /// The album that has this edit. It is left out if the photo only loses the edit of the album that it comes from.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub album: Option<String>,
+    /// Whether nobody but the user sees an album with this photo.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_private: bool,
+    /// The album that would show more, and the photo's file. `None` counts as an album that everybody sees.
+    #[serde(skip)]
+    pub shown_in: Option<(AlbumId, BlobHash)>,
 }
 
 /// Why the user is asked before photos enter an album that others see (`admission`).

@@ -45,9 +45,12 @@ impl Transfer {
             uncovered.extend(hidden.shown_by_file(*file));
         }
 
-        // The sort is stable, so what the photo's own album says of it stays.
-        uncovered.sort_by(|one, other| one.photo.cmp(&other.photo));
+        // A box goes before a crop. Otherwise the sort is stable, so what the photo's own album says of it stays.
+        uncovered.sort_by(|one, other| one.photo.cmp(&other.photo).then(other.hides.cmp(&one.hides)));
         uncovered.dedup_by(|later, first| later.photo == first.photo);
+        for photo in &mut uncovered {
+            photo.shown_in = photo.shown_in.map(|(_, file)| (to.id(), file));
+        }
 
         if self.is_move {
             uncovered.extend(uncovered_by_removal(node, from, &self.which)?);

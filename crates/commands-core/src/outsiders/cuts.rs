@@ -195,10 +195,11 @@ impl<'a> Edits<'a> {
     ) -> Option<Merged> {
         let shown = stacks.shown(self.album, &photo).map_or(photo, |edit| edit.image.hash);
         let shown = self.with_chosen_boxes(&photo, new.original, self.value_of_file(new.original, shown)?);
+        let shape = self.album.images_of_blob(&new.original).pop()?.image.shape?;
         let (base, new) = (self.value_of_file(new.original, base)?, self.value_of(new)?);
 
         // A box on another photo's background cannot follow a new crop.
-        let merged = Edit::merge(&base, &new, &shown);
+        let merged = super::mirroring::merge(&shape, &base, &new, &shown);
         (merged.edit.has_boxes_of(&shown) || !new.has_boxes_of(&base)).then_some(merged)
     }
 

@@ -12,6 +12,7 @@ pub mod chosen;
 pub mod cuts;
 pub mod hidden_parts;
 pub mod left_out;
+mod mirroring;
 pub mod places;
 pub mod tags;
 pub mod uncovering;
@@ -38,7 +39,7 @@ pub const WAITING_TAG: &str = "answer/waiting";
 pub struct Grant {
     /// The files themselves, which may tell where they were taken. Guests also get what lies beneath a picture, unless that has a `hide`.
     pub originals: bool,
-    /// Who is in the photos.
+    /// Who is in the photos. Guests also get the tags.
     pub names: bool,
     /// The only photos that the link shows, if its maker has picked some.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -95,7 +96,9 @@ pub struct OutgoingPhoto {
     pub caption: Option<String>,
     /// What plays: the image itself, or the film of its Live Photo.
     pub film: Option<ImageView>,
-    /// Empty unless names were granted.
+    /// Whether it may name people, in its file too.
+    pub tells_names: bool,
+    /// Empty unless it tells names.
     pub people: Vec<String>,
     /// The file by which the album knows it, which stays the same when it is edited.
     file: BlobHash,
@@ -188,10 +191,12 @@ impl<'a> Outside<'a> {
             originals.retain(|other| !self.is_hidden_elsewhere(*other, &file));
         }
 
+        let tells_names = self.tells_names(&file);
         Ok(OutgoingPhoto {
             turn: self.album.turn(&view.image.hash),
             caption: self.album.caption(&file).map(str::to_owned),
-            people: if self.grant.names {
+            tells_names,
+            people: if tells_names {
                 PhotoPeople::in_stacks(self.album, self.stacks.clone()).names_in(&file)
             } else {
                 Vec::new()

@@ -8,6 +8,8 @@ use filters::{Channels, Recipe, Shape, Step};
 
 /// In pixels of the original. The editor rounds a box to whole pixels when it moves the box to the front of a recipe.
 const TOLERANCE: f64 = 0.6;
+/// The same for a crop that the editor has mirrored, whose place and size are both rounded.
+const CORNER_TOLERANCE: f64 = 2.0;
 
 type Point = [f64; 2];
 
@@ -157,6 +159,15 @@ impl Places {
             let is_covered = self.boxes.iter().any(|own| own.contains(hidden));
             is_covered || self.frames.iter().any(|frame| frame.excludes(hidden))
         })
+    }
+
+    /// Whether each of its corners shows the same point of the original as that corner of the other picture does.
+    pub(super) fn has_corners_of(&self, other: &Places) -> bool {
+        let is_near = |([x, y], [other_x, other_y]): (Point, Point)| {
+            (x - other_x).hypot(y - other_y) <= CORNER_TOLERANCE
+        };
+        let frames = self.frames.last().zip(other.frames.last());
+        frames.is_some_and(|(own, other)| own.0.into_iter().zip(other.0).all(is_near))
     }
 
     /// Whether it shows nothing of what `earlier` cuts off or replaces.

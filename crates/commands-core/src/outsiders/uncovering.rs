@@ -1,7 +1,8 @@
 //! The one rule for whatever takes the place of the picture that an album shows: may it show what a cut has left out?
 //!
 //! A command that works on many photos, or adds steps to an edit, never uncovers anything (`Edits::undone_by`). Somebody who picks
-//! one picture may mean to, and is asked first. Each request that can do that says so (`Command::REVEALS`).
+//! one picture may mean to, and is asked first if that matters ([`worth_asking`]). Each request that can do that says so
+//! (`Command::REVEALS`).
 
 use crdt::ImageView;
 use node::stacks::Stacks;
@@ -9,6 +10,7 @@ use node::stacks::Stacks;
 use super::cuts::{Edits, Lineage};
 use super::hidden_parts::uncovered_by_sharing;
 use super::places::Places;
+use crate::entrances::AlbumAudience;
 use crate::prelude::*;
 use crate::reveals::Revealed;
 
@@ -16,7 +18,7 @@ use crate::reveals::Revealed;
 /// so here that counts as uncovering nothing.
 pub fn uncovered_by_request(request: &Request, node: &Snapshot) -> Vec<UncoveredPhoto> {
     let found = match request.revealed() {
-        Revealed::CutParts(find_photos) => find_photos(node),
+        Revealed::CutParts(find_photos) => find_photos(node).map(|photos| worth_asking(node, photos)),
         Revealed::Album(SharedAlbum::Named(album)) => uncovered_by_sharing(node, album.as_deref()),
         // Outsiders do not get what another album hides.
         Revealed::Album(SharedAlbum::OfLink(_) | SharedAlbum::ForOutsiders(_)) => Ok(Vec::new()),
@@ -25,6 +27,30 @@ pub fn uncovered_by_request(request: &Request, node: &Snapshot) -> Vec<Uncovered
         }
     };
     found.unwrap_or_default()
+}
+
+/// Leaves those photos about which a person has to be asked.
+///
+/// Members can open the original anyway, so a crop matters only while outsiders see the album. A box always does: it also holds for
+/// the user's other albums and for links that are made later, until a person lifts it.
+pub fn worth_asking(node: &Snapshot, mut photos: Vec<UncoveredPhoto>) -> Vec<UncoveredPhoto> {
+    if photos.is_empty() {
+        return photos;
+    }
+    let audiences: Vec<(&Album, AlbumAudience)> =
+        node.engine.albums().map(|album| (album, AlbumAudience::of(node, album))).collect();
+
+    photos.retain_mut(|photo| {
+        let Some((id, file)) = photo.shown_in else { return true };
+        let Some((_, audience)) = audiences.iter().find(|(album, _)| album.id() == id) else { return true };
+
+        let mut holders = audiences.iter().filter(|(album, _)| album.has_file(&file));
+        photo.is_private = audience.is_empty() && holders.all(|(_, audience)| audience.is_empty());
+
+        // The computer of a link that is to end learns of the end before it gets this change.
+        photo.hides || audience.links.iter().any(|link| !link.is_ending)
+    });
+    photos
 }
 
 /// Fails with a question, unless the request carries the consent to uncover just these photos.
@@ -49,7 +75,7 @@ const NAMED_MAX: usize = 5;
 pub(super) fn uncovered_lines(photos: &[UncoveredPhoto]) -> String {
     let mut lines = String::new();
 
-    for UncoveredPhoto { photo, edit, hides, album } in photos.iter().take(NAMED_MAX) {
+    for UncoveredPhoto { photo, edit, hides, album, .. } in photos.iter().take(NAMED_MAX) {
         let edit = shorten(edit.as_deref().unwrap_or("a removed edit"), IMAGE_NAME_COLUMNS);
         let photo = shorten(photo, IMAGE_NAME_COLUMNS);
         let cut = if *hides { "hides in" } else { "leaves out of" };
@@ -65,6 +91,14 @@ pub(super) fn uncovered_lines(photos: &[UncoveredPhoto]) -> String {
     lines
 }
 
+impl UncoveredPhoto {
+    /// Of several findings about one photo, the first that loses a box, or else the first. A crop must not stand in for a box,
+    /// since it may not be worth a question.
+    pub fn gravest(findings: impl IntoIterator<Item = Self>) -> Option<Self> {
+        findings.into_iter().min_by_key(|finding| !finding.hides)
+    }
+}
+
 impl Edits<'_> {
     /// What would be uncovered if `picture` were seen in the place of this photo. A picture of unknown lineage may show anything.
     pub fn uncovered_by(
@@ -75,8 +109,8 @@ impl Edits<'_> {
     ) -> Option<UncoveredPhoto> {
         let name_of = |file: &BlobHash| self.album.images_of_blob(file).pop().map(|view| view.name);
 
-        let mut choices = self.choices_with_raw(stacks, photo).into_iter();
-        choices.find_map(|edit| {
+        let choices = self.choices_with_raw(stacks, photo).into_iter();
+        let uncovered = choices.filter_map(|edit| {
             if !self.shows_more(picture, edit) {
                 return None;
             }
@@ -86,8 +120,16 @@ impl Edits<'_> {
                 Some((new, old)) => !new.keeps_boxes_of(&old),
                 None => self.hides(edit),
             };
-            Some(UncoveredPhoto { photo: name_of(&photo)?, edit: name_of(&edit), hides, album: None })
-        })
+            Some(UncoveredPhoto {
+                photo: name_of(&photo)?,
+                edit: name_of(&edit),
+                hides,
+                album: None,
+                is_private: false,
+                shown_in: Some((self.album.id(), photo)),
+            })
+        });
+        UncoveredPhoto::gravest(uncovered)
     }
 
     /// As [`Edits::uncovered_by`], for a file of the album.

@@ -6,6 +6,7 @@ use node::stacks;
 use super::change::{FilterPurpose, FilterWish};
 use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::outsiders::hidden_parts::HiddenParts;
+use commands_core::outsiders::uncovering::worth_asking;
 use commands_core::prelude::*;
 use commands_editing::editing::versions::read_open_recipe;
 use commands_editing::editing::versions::sizing::recipe_for;
@@ -68,5 +69,5 @@ pub(super) async fn by_editor(
         let own_box = own.filter(|photo| photo.hides);
         own_box.or_else(|| HiddenParts::in_other_albums(node, album).shown_by(source, picture.as_ref()))
     };
-    Ok(Vec::from_iter(node.read_snapshot(judge).await?))
+    node.read_snapshot(move |node| worth_asking(node, Vec::from_iter(judge(node)))).await
 }

@@ -8,7 +8,7 @@ use super::rule::Work;
 use crate::web::change_report::{ChangeReport, FailedImage};
 use commands_core::changes::effects::Effect;
 use commands_core::command::asking::on_behalf_of;
-use commands_core::outsiders::uncovering::require_consent;
+use commands_core::outsiders::uncovering::{require_consent, worth_asking};
 use commands_core::prelude::*;
 use commands_upkeep::history::undo::{Undo, UndoReport, outcome_text, uncovered_by_undos};
 
@@ -46,10 +46,10 @@ impl Undoing {
         if is_one_of_several {
             let request = runner.with_consent(self.undos[0].clone().into());
             let undos = self.undos.clone();
-            runner
-                .node
-                .read_snapshot(move |node| require_consent(&request, uncovered_by_undos(&undos, node)?))
-                .await??;
+            let check = move |node: &Snapshot| {
+                require_consent(&request, worth_asking(node, uncovered_by_undos(&undos, node)?))
+            };
+            runner.node.read_snapshot(check).await??;
 
             for undo in &self.undos {
                 on_behalf_of(runner.with_consent(undo.clone().into()), undo.clone().ask_first(runner.node))

@@ -231,7 +231,6 @@ test("members and guests see an edit, which can be changed and taken back", asyn
   await expectShown(second.hash);
   await control("More").press("Enter");
   await page.getByRole("menuitem", { name: "Back to the original" }).click();
-  await page.getByRole("button", { name: "Show it anyway" }).click();
   await expectShown(original);
   await control("Details").press("Enter");
   await expect(details.getByRole("button", { name: first.name }), "the replaced edit is in the trash").toHaveCount(0);
@@ -336,10 +335,11 @@ test("a known face is hidden by one click, and boxes stay where they are when co
   expect(version.width).toBe(version.height);
 });
 
-test("the editor hides the rotations around a background, and asks before a crop is taken away @desktop", async ({ page, open, alice, newAlbum }) => {
+test("the editor hides the rotations around a background, and asks before guests see what was cropped @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 0, files: [makeQuarters()] });
   await album.run(alice, "turn", "quarters.png", "90");
   await album.run(alice, "filter", "quarters.png", "crop:600,0,200,300+background:white", "--show");
+  await album.run(alice, "--no-lan", "guest-link");
   const { editor, recipe, button } = await edit({ page, open }, album, "quarters.png");
   await expect(recipe).toHaveValue("crop:0,0,300,200+background:white");
 
@@ -354,6 +354,7 @@ test("the editor hides the rotations around a background, and asks before a crop
   await question.getByRole("button", { name: "Show it anyway" }).click();
   await expect(editor).toHaveCount(0);
   expect((await versionsOf(album)).map((version) => version.recipe)).toContain("rotate:90+background:white+rotate:270");
+  await album.run(alice, "guest-links", "--end", "all");
 });
 
 test("every picture of the editor has the photo's boxes @desktop", async ({ page, open, alice, newAlbum }) => {

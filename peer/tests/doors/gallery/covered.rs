@@ -353,7 +353,10 @@ fn no_command_of_the_page_uncovers_the_photo_without_asking() {
     let images = these(&home, &names);
     let last_command = home.json(&["log"])["entries"][0]["id"].take();
     let undo = browser.command_in("", "undo", json!({"commands": [last_command]}), None);
-    assert_eq!(undo["uncovered"], json!([{"photo": "kid.png", "edit": "edit.png", "hides": true}]));
+    assert_eq!(
+        undo["uncovered"],
+        json!([{"photo": "kid.png", "edit": "edit.png", "hides": true, "is_private": true}])
+    );
 
     for (expected, words) in rows(OF_PAGE) {
         let image = [images[names.iter().position(|name| *name == words[1]).unwrap()].clone()];
@@ -498,6 +501,8 @@ fn cuts_are_compared_by_where_they_lie_in_the_original() {
     let gallery = Gallery::start(&home, &[]);
     let browser = gallery.enter();
     let photo = these(&home, &["kid.png"]);
+    // Only outsiders make a crop worth a question.
+    home.ok(&["guest-link"]);
 
     // The last column is `hides`, or `null` if nothing is uncovered.
     for (edit, next, lost) in [

@@ -92,3 +92,40 @@ fn only_an_explicit_request_gets_what_a_box_covers() {
         picture(format!("filtered/{photo}?recipe=look:vivid%2Bhide:0,0,20,20&side=160")),
     );
 }
+
+#[test]
+fn the_address_of_a_tile_gives_its_picture_or_nothing() {
+    let world = World::new();
+    let home = alone(&world);
+    std::fs::write(world.path("a.bmp"), bitmap(64, 48)).unwrap();
+    run(&home, "add-image a.bmp");
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+
+    let photo = these(&home, &["a.bmp"])[0]["hash"].as_str().unwrap().to_owned();
+    let answers = || ["small", "large"].map(|size| browser.get(&format!("{size}/{photo}?turn=0&exact=true")));
+    let first = answers().map(|answer| (answer.status, answer.body));
+    assert_eq!(first[0].0, 200);
+
+    run(&home, "turn a.bmp 90");
+    assert_eq!(answers().map(|answer| (answer.status, answer.body)), first);
+    run(&home, "filter a.bmp hide:2,2,9,9");
+    assert_eq!(answers().map(|answer| answer.status), [404; 2]);
+}
+
+#[test]
+fn a_save_that_only_mirrors_keeps_a_crop_that_came_meanwhile_and_asks_nothing() {
+    let world = World::new();
+    let home = alone(&world);
+    std::fs::write(world.path("a.bmp"), bitmap(64, 48)).unwrap();
+    run(&home, "add-image a.bmp");
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+    run(&home, "guest-link");
+
+    let photo = these(&home, &["a.bmp"]);
+    run(&home, "filter a.bmp crop:0,0,30,30 --show");
+    let fields = json!({"recipe": "flip:h", "show": true, "began_from": photo[0]["hash"]});
+    let answer = browser.act(&json!({"command": "filter", "images": photo, "fields": fields}));
+    assert_eq!(recipe_of(&home, "a.bmp"), "crop:0,0,30,30+flip:h", "{answer}");
+}

@@ -101,6 +101,34 @@ fn a_separate_photo_is_in_no_stack_even_if_its_version_exists() {
 }
 
 #[test]
+fn taking_a_crop_back_asks_only_while_outsiders_see_the_album() {
+    let world = World::new();
+    let (_peers, home) = (world.trip(&["alice", "bob"]), world.home("alice"));
+    add_two(&world, &home);
+    let lines = ["undo", "set-top a.bmp", "remove-image crop.webp"];
+
+    // Bob can open the original anyway.
+    for line in lines {
+        run(&home, "filter a.bmp crop:1,0,3,2 --show --as crop.webp");
+        run(&home, line);
+        assert_eq!(recipe_of(&home, "a.bmp"), "", "{line}");
+    }
+
+    run(&home, "guest-link");
+    run(&home, "filter a.bmp crop:1,0,3,2 --show --as crop.webp");
+    for line in lines {
+        refuses(&home, line, "what crop.webp leaves out of a.bmp");
+    }
+
+    // For a copy it matters who sees the album that gets it.
+    for line in ["create-album private", "create-album public", "guest-link --album public"] {
+        run(&home, line);
+    }
+    run(&home, "copy-image a.bmp --no-stacks --album trip --to private");
+    refuses(&home, "copy-image a.bmp --no-stacks --album trip --to public", "leaves out of a.bmp");
+}
+
+#[test]
 fn an_export_of_what_is_shown_has_one_file_for_each_photo() {
     let world = World::new();
     let (_peer, home) = (world.trip(&["alice"]), world.home("alice"));

@@ -134,3 +134,15 @@ fn a_copy_with_its_edit_says_that_members_get_the_original() {
     refuses(&home, "copy-image a.bmp --to trip", "in the album family");
     run(&home, "copy-image a.bmp --to trip --yes");
 }
+
+#[test]
+fn a_crop_that_is_worth_no_question_does_not_stand_in_for_the_box_of_another_album() {
+    let world = World::new();
+    let home = album(&world);
+    hide_in_family(&home);
+    run(&home, "create-album club");
+    run(&home, "filter a.bmp crop:0,0,3,2 --show --album trip");
+
+    refuses(&home, "set-top a.bmp --album trip", "in the album family");
+    refuses(&home, "copy-image a.bmp --no-stacks --album trip --to club", "in the album family");
+}

@@ -192,6 +192,7 @@ fn an_edit_of_one_rival_chooses_its_crop_and_keeps_the_boxes_of_both() {
     refuses(&alice, "show a.bmp", "keeps all boxes");
 
     let rival = alice.names().into_iter().find(|name| name.contains("crop-0-0")).unwrap();
+    run(&alice, "guest-link");
     refuses(&alice, &format!("filter {rival} vivid --show"), "--yes");
     run(&alice, &format!("filter {rival} vivid --show --yes"));
     assert_eq!(recipe_of(&alice, "a.bmp"), "hide:20,20,5,5+hide:9,9,5,5+crop:0,0,40,40+look:vivid");
