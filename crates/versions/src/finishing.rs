@@ -11,7 +11,7 @@ use codec::{Media, Probe, Shot};
 use filters::Recipe;
 pub use filters::edit::{has_cut, has_hide};
 use messages::{Code, Failure};
-pub use metadata::rewrite::{ForOthers, Origin, Resolution};
+pub use metadata::rewrite::{ForOthers, Origin, Resolution, without_people};
 use metadata::rewrite::{header_len, wipe_second_pictures};
 
 /// Places that differ by fewer degrees are the same. It is about 10 cm.

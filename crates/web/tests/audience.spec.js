@@ -163,14 +163,14 @@ test("Share names all that a guest learns of a photo @desktop", async ({ page, o
   for (const words of [["tag", "divorce", "a.jpg"], ["caption", "a.jpg", "Dusk"], ["rate-image", "a.jpg", "4"]]) await album.run(alice, ...words);
   const { url } = await album.run(alice, "--no-lan", "guest-link");
   const { image } = await (await page.request.get(`${url}api/image/${(await album.hashes())["a.jpg"]}`)).json();
-  expect(image).toMatchObject({ tags: ["divorce"], caption: "Dusk", rating: { mean: 4 } });
+  expect(image).toMatchObject({ caption: "Dusk", rating: { mean: 4 } });
 
   await open(alice, `#/album/${album.id}`);
   await press(page, "Share");
-  const words = { name: "name", taken: "date", caption: "caption", tags: "tags", rating: "stars", recipe: "steps of its edit" };
+  const words = { name: "name", taken: "date", caption: "caption", rating: "stars", recipe: "steps of its edit" };
   for (const word of Object.values(words)) await expect(page.getByText("A link also shows")).toContainText(word);
 
-  // The names of people are a right of their own, and the other keys describe the picture's file.
+  // The names of people and the tags are a right of their own, and the other keys describe the picture's file.
   const others = ["people", "hash", "size", "width", "height", "turn", "media", "stack", "verified", "local"];
   expect(Object.keys(image).sort()).toEqual([...Object.keys(words), ...others].sort());
   await album.run(alice, "guest-links", "--end", "all");

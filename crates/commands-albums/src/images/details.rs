@@ -64,15 +64,6 @@ impl ImageDetails {
         others.chain([&mut self.image])
     }
 
-    pub fn take_names_off(&mut self, album: &Album) {
-        for entry in self.entries_mut() {
-            entry.people.clear();
-            if let Some(tags) = &mut entry.tags {
-                tags.retain(|tag| !album.people().is_name(tag));
-            }
-        }
-    }
-
     /// Takes out the files, people and tags that a guest does not get.
     pub fn limit_to(&mut self, outside: &Outside<'_>, grant: &Grant) {
         if !grant.originals {
@@ -93,11 +84,12 @@ impl ImageDetails {
         self.others.retain(is_given);
 
         for entry in self.entries_mut() {
-            if !grant.names {
+            let file = BlobHash::from_hex(&entry.hash);
+            if !file.is_some_and(|file| outside.tells_names(&file)) {
                 entry.people.clear();
             }
 
-            let file = BlobHash::from_hex(&entry.hash);
+            entry.tags.take_if(|_| !grant.names);
             if let Some(tags) = &mut entry.tags {
                 tags.retain(|tag| file.is_some_and(|file| outside.tells_tag(&file, tag)));
             }

@@ -7,6 +7,8 @@
 //! ([`JpegWish`]), every other picture is written anew too, and so is a JPEG that is too large. If the user asks for files without
 //! places, the place is removed last. A video may be too long for the memory, so it is never finished ([`Purpose::changes_to`]).
 //!
+//! A covered picture names nobody, since any of its names may be that of the hidden person.
+//!
 //! A picture for others ([`Purpose`]) is always written anew, with only the metadata that [`ForOthers`] lists.
 
 use codec::{Media, Metadata, UndecodedMedia};
@@ -14,13 +16,14 @@ use crdt::fact::{Image, Shape};
 use crdt::note::{Field, Source};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
-use metadata::rewrite::{turned_jpeg, with_album_words};
+use metadata::rewrite::{turned_jpeg, with_album_words, without_people};
 use node::find::photo::Photo;
 use versions::finishing::{ForOthers, LastTouches, Origin, Resolution, SourceFacts};
 
 use super::purpose::{KEEP_GPS_HINT, Purpose};
 use super::turning::{shrunk, turned};
 use commands_core::common::transfers;
+use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 
 /// The JPEG quality of a picture for others, unless the user has chosen one.
@@ -51,6 +54,8 @@ pub struct Finishing {
     purpose: Purpose,
     /// `None` if the file keeps the words that it has.
     words: Option<AlbumWords>,
+    /// Whether a box hides a part of the picture.
+    is_covered: bool,
     /// The creator of a picture for others whose file names none.
     pub(super) credit: Option<String>,
     /// The same for its copyright.
@@ -198,6 +203,7 @@ impl Finishing {
             conversion: None,
             purpose,
             words: None,
+            is_covered: false,
             credit: None,
             copyright: None,
             loses_credits: false,
@@ -249,12 +255,16 @@ impl Finishing {
         let taken = with_zone.filter(|_| !purpose.is_for_others()).or(taken).map(str::to_owned);
         let place = album.place(&named.hash).or_else(|| album.place(&photo.hash));
 
-        // A clip cannot be turned, so it can only gain these two.
+        let is_covered = picture.version.is_some() && Edits::of(album).hides(picture.hash);
+        let mut words = AlbumWords::of(album, photo, named);
+        words.tags.retain(|tag| !(is_covered && album.people().is_name(tag)));
+
+        // A clip cannot be turned, so it can only gain a date and a place, or lose its names.
         let is_clip = picture
             .version
             .as_ref()
             .is_some_and(|version| versions::clip::is_clip_engine(&version.pixel_engine));
-        if is_clip && taken.is_none() && place.is_none() && conversion.is_none() {
+        if is_clip && taken.is_none() && place.is_none() && conversion.is_none() && !is_covered {
             return None;
         }
 
@@ -285,7 +295,8 @@ impl Finishing {
                 .as_ref()
                 .is_some_and(|it| it.pixel_engine == lab_client::ALGORITHM_ENGINE),
             conversion,
-            words: Some(AlbumWords::of(album, photo, named)),
+            words: Some(words),
+            is_covered,
             ..Self::unchanged(purpose)
         })
     }
@@ -404,6 +415,7 @@ impl Finishing {
     /// Replaces the words that the file came with. An outsider is not told the album's tags, and gets no words.
     fn with_words(&self, file: Vec<u8>, recipient: FileRecipient) -> Vec<u8> {
         let Some(AlbumWords { caption, tags }) = &self.words else { return file };
+        let file = if self.is_covered { without_people(file) } else { file };
         let changed = match recipient {
             FileRecipient::Member => with_album_words(&file, caption.as_deref(), tags),
             FileRecipient::Outsider => with_album_words(&file, None, &[]),

@@ -7,8 +7,8 @@ use crate::prelude::*;
 pub(super) const NAMED_MAX: usize = 4;
 
 /// What the outsiders of each kind learn of a photo besides its picture, by the keys of `info --json`. The maker of a link may
-/// also grant originals and the names of people, which only the link's own computer knows.
-pub const GUESTS_GET: &[&str] = &["name", "taken", "caption", "tags", "rating", "recipe"];
+/// also grant originals, and the names of people with the tags. Only the link's own computer knows that.
+pub const GUESTS_GET: &[&str] = &["name", "taken", "caption", "rating", "recipe"];
 pub const VISITORS_GET: &[&str] = &["name", "taken", "caption"];
 pub(super) const TVS_GET: &[&str] = &["taken", "caption"];
 

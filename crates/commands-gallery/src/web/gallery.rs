@@ -165,9 +165,6 @@ impl Command for Details {
             let view = image_with_hash(album, &self.hash)?;
             let mut details = details_of(node, album, &view);
             if let Some(grant) = self.guest {
-                if !grant.names {
-                    details.take_names_off(album);
-                }
                 details.limit_to(&Outside::of(node, album, grant.clone()), &grant);
             }
             Ok(details)

@@ -27,8 +27,8 @@ pub(crate) const GUEST_COMMENTS_MAX: u32 = 10_000;
 
 /// Create a link at which guests can view the album in a browser
 ///
-/// Guests install nothing and need no account. They see the photos with their names, dates, captions, tags and average
-/// ratings. They do not see locations, members or the members' comments.
+/// Guests install nothing and need no account. They see the photos with their names, dates, captions and average
+/// ratings. They do not see tags, locations, members or the members' comments.
 ///
 /// The link works while calotype is running on this computer. It works in the local network, or from anywhere if you have
 /// set up /guestProxy. You need the role contributor, and the link ends if you lose that role. All members can see that the
@@ -50,7 +50,7 @@ pub struct Arguments {
     /// Let guests download originals, which are not cropped and may reveal where they were taken
     #[arg(long)]
     pub originals: bool,
-    /// Show guests the names of the people in the photos, and keep names and keywords in the originals
+    /// Show guests the tags and the names of the people in the photos, and keep names and keywords in the originals
     #[arg(long)]
     pub names: bool,
     /// Let guests comment and give hearts, under a name that they type
@@ -295,7 +295,7 @@ impl Show for GuestLinkEntry {
         let mut notes =
             format!("whoever has this link to {album} may {}, until {until}\n", self.rights_text());
         if self.sees_names {
-            notes += "they see who is named in the photos\n";
+            notes += "they see who is named in the photos, and the tags\n";
         }
         notes += match self.reach.as_str() {
             "lan" => "it works in this network; browsers will warn that they do not know the certificate\n",

@@ -211,14 +211,14 @@ fn wish_for(node: &Handle, link: &Link, photo: &OutgoingPhoto) -> (Wish, Vec<Ste
     }
     let turn_of_file = if turned_media.is_some() { turn } else { 0 };
     let edition = Edition::new(link.changes.of_names, image.version.is_some(), turn_of_file);
-    let Edition(edition) = if link.names { edition } else { edition.without_names() };
+    let Edition(edition) = if photo.tells_names { edition } else { edition.without_names() };
 
     let steps = [
         is_decoded.then_some(Step::Pictures { file: image.hash, turn, pixels }),
         is_renewed.then_some(Step::RenewedPreview { file: image.hash, turn }),
         image.preview.map(|preview| Step::Preview { file: preview.hash, turn }),
         film.map(|(file, kind)| Step::Film { file, format: video::format_name(kind) }),
-        photo.original().map(|file| Step::Original { file, with_names: link.names, edition }),
+        photo.original().map(|file| Step::Original { file, with_names: photo.tells_names, edition }),
     ];
     let mut steps: Vec<Step> = steps.into_iter().flatten().collect();
     steps.shrink_to_fit();

@@ -38,21 +38,42 @@ const OTHER_KEYWORDS: Fields = Fields {
     iptc: &[25],
     exif: &[0x9c9e],
 };
-const PEOPLE: Fields = Fields { xmp: &["PersonInImage", "Regions", "RegionInfo"], iptc: &[], exif: &[] };
+const PEOPLE: Fields = Fields {
+    xmp: &["PersonInImage", "PersonInImageWDetails", "People", "Regions", "RegionInfo"],
+    iptc: &[],
+    exif: &[],
+};
 const WRITTEN: Fields = Fields { xmp: &["description", "subject"], iptc: &[], exif: &[] };
 
 /// The picture with this caption and these tags, and no others. `None` if it has them already. Only a JPEG, PNG or WebP has room for
 /// new words. Any other picture just loses the outdated ones.
 pub fn with_album_words(file: &[u8], caption: Option<&str>, tags: &[String]) -> Option<Vec<u8>> {
-    let container = Container::of(file)?;
     let outdated = outdated_fields(&read_embedded(std::io::Cursor::new(file)).words, caption, tags);
     if outdated.is_empty() {
         return None;
     }
+    rewritten(file, &outdated, caption, tags)
+}
+
+/// The picture without the names of people. Programs repeat those as keywords, so all keywords go too.
+pub fn without_people(file: Vec<u8>) -> Vec<u8> {
+    let own = read_embedded(std::io::Cursor::new(&file)).words;
+
+    // An import does not read each property that has names.
+    let is_in_file = |name: &&str| memchr::memmem::find(&file, format!(":{name}").as_bytes()).is_some();
+    if own.tags.is_empty() && own.people.is_empty() && !PEOPLE.xmp.iter().any(is_in_file) {
+        return file;
+    }
+    rewritten(&file, &[KEYWORDS, OTHER_KEYWORDS, PEOPLE], own.caption.as_deref(), &[]).unwrap_or(file)
+}
+
+/// The picture without the outdated fields, and with this caption and these tags if it has room for them.
+fn rewritten(file: &[u8], outdated: &[Fields], caption: Option<&str>, tags: &[String]) -> Option<Vec<u8>> {
+    let container = Container::of(file)?;
     match container {
         Container::Jpeg(0) | Container::Png | Container::Webp => {}
-        Container::JpegXl => return overwritten(&with_unpacked_boxes(file), container, &outdated),
-        _ => return overwritten(file, container, &outdated),
+        Container::JpegXl => return overwritten(&with_unpacked_boxes(file), container, outdated),
+        _ => return overwritten(file, container, outdated),
     }
 
     let mut old_packet = None;
@@ -70,11 +91,11 @@ pub fn with_album_words(file: &[u8], caption: Option<&str>, tags: &[String]) -> 
         .or_else(|| with_exif(&file, &|block| without_fields(block.compact_copy()?, &exif_tags)))
         .unwrap_or(file);
     if let Some(iptc) = iptc_in_jpeg(&file) {
-        remove_iptc(&mut file[iptc], &outdated);
+        remove_iptc(&mut file[iptc], outdated);
     }
 
     // Both properties are written anew in any case.
-    let is_outdated = |name: &str| is_property_of(&outdated, name) || is_property_of(&[WRITTEN], name);
+    let is_outdated = |name: &str| is_property_of(outdated, name) || is_property_of(&[WRITTEN], name);
     let rest = old_packet.and_then(|packet| xmp::without_properties(&packet, is_outdated));
     let rest = rest.and_then(|packet| String::from_utf8(packet).ok());
 

@@ -15,7 +15,7 @@ use std::io::{self, Read, Seek};
 use containers::blocks::Container;
 use containers::{Budget, Pieces, Source as _, jpeg, png};
 
-pub use album_words::{has_outdated_words, with_album_words};
+pub use album_words::{has_outdated_words, with_album_words, without_people};
 pub use exif_fields::{turned_jpeg, with_image_id};
 pub use for_others::ForOthers;
 pub use origin::Origin;

@@ -60,13 +60,13 @@ export function seenByText(album) {
 }
 
 /**
- * What a new link tells of each photo. It is made with one click, and captions and tags may have been written for the members alone.
+ * What a new link tells of each photo. It is made with one click, and captions may have been written for the members alone.
  * @param {import("../core/api.js").Api} api
  */
 export async function getsNote(api) {
   const { guests_get: ofGuests, visitors_get: ofVisitors } = await api.get("api/me");
   /** @type {Record<string, string>} */
-  const words = { name: t("name"), taken: t("date"), caption: t("caption"), tags: t("tags"), rating: t("average stars"), recipe: t("steps of its edit") };
+  const words = { name: t("name"), taken: t("date"), caption: t("caption"), rating: t("average stars"), recipe: t("steps of its edit") };
   const what = (/** @type {string[]} */ keys) => ({ what: listed(keys.map((key) => words[key] ?? key)) });
 
   const further = ofGuests.filter((key) => !ofVisitors.includes(key));

@@ -7,7 +7,7 @@ import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { bytes, dateTime } from "../core/text.js";
 import { elsewhereRow, guestRow, linksOf, publishedRow } from "./link_rows.js";
-import { lifeField, linkBox, namesRight, originalsRight, right } from "./parts.js";
+import { lifeField, linkBox, originalsRight, right } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../../replies.js").GuestLinkEntry} Link */
@@ -46,7 +46,7 @@ export async function makeGuestLink({ api, me, images }) {
       !images && right("add", t("They may add photos"), t("Members see them under the name above.")),
       right("comment", t("They may comment and give hearts"), t("Each guest types a name.")),
       originalsRight(),
-      namesRight(),
+      right("names", t("They may see the tags, and who is in the photos"), t("Otherwise names and keywords are also taken out of originals.")),
     ],
     yes: t("Make the link"),
     submit: async ({ label, seconds, add, comment, originals, names }, options) => {

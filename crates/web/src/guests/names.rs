@@ -1,10 +1,11 @@
-//! Keeps the names of people out of the originals that guests get, unless their link was made with `--names`. An edit also loses
-//! its second pictures.
+//! Keeps the names of people out of the originals that guests get, unless their link was made with `--names`. A covered photo
+//! names nobody even then. An edit also loses its second pictures.
 
 use std::io;
 use std::sync::Arc;
 
 use axum::http::request::Parts;
+use filters::edit::has_hide;
 use metadata::NameMask;
 
 use crate::Gallery;
@@ -26,7 +27,10 @@ pub(crate) async fn mask_for(
     let question = Details::for_guest(album.to_owned(), hash.to_owned(), guest.grant());
     let details: ImageDetails = gallery.node.ask(question).await?;
     let is_edit = details.image.recipe.is_some();
-    let with_names = guest.sees_names;
+    let shown = details.image.stack.as_ref().and_then(|stack| stack.shows.as_ref());
+    let is_covered =
+        shown.is_some_and(|edit| edit.has_box) || details.image.recipe.as_deref().is_some_and(has_hide);
+    let with_names = guest.sees_names && !is_covered;
     if with_names && !is_edit {
         return Ok(NameMask::default());
     }

@@ -108,7 +108,7 @@ async fn show_image(
 
 /// What a guest learns of an image. It names each key, so that one which is added to entries stays with the members.
 fn for_guests(entry: &ImageEntry) -> Value {
-    json!({
+    let mut told = json!({
         "hash": entry.hash,
         "name": entry.name,
         "size": entry.size,
@@ -123,9 +123,12 @@ fn for_guests(entry: &ImageEntry) -> Value {
         "verified": entry.verified,
         "local": entry.local,
         "caption": entry.caption,
-        "tags": entry.tags,
         "people": entry.people,
-    })
+    });
+    if let Some(tags) = &entry.tags {
+        told["tags"] = json!(tags);
+    }
+    told
 }
 
 /// Takes out of a list of tiles what tells about the members.

@@ -14,7 +14,7 @@ use codec::{Media, Probe, SelfTest};
 use commands::NobodyFound;
 use filters::Shape;
 use platform::disk::OutputFile;
-use versions::finishing::{LastTouches, SourceFacts};
+use versions::finishing::{LastTouches, SourceFacts, has_hide, without_people};
 
 use super::clip_source::film_origin;
 use super::in_rows::{self, Outcome};
@@ -70,7 +70,11 @@ pub(super) async fn apply(job: Arc<Job>, decoder: &Decoder) -> Result<Option<App
         }
     };
     let Some(read) = job.stop.run_until_cancelled(read).await else { return Ok(None) };
-    let bytes = read?;
+    let mut bytes = read?;
+    // The new file gets the metadata of its source, and must not name whom it hides.
+    if has_hide(&job.recipe.to_string()) {
+        bytes = without_people(bytes);
+    }
     let mut facts = SourceFacts::of_bytes(&bytes);
     facts.place.take_if(|_| !job.purpose.keeps_place());
 

@@ -1,4 +1,4 @@
-//! Guests learn no names of people, unless their link was made with `--names`.
+//! Guests learn no names of people and no tags, unless their link was made with `--names`.
 
 use std::path::Path;
 use std::process::Command;
@@ -54,18 +54,19 @@ fn no_answer_or_file_names_anybody_when_read_back() {
     alice.ok(&["rename-person", "Grandma", "Grandmama"]);
     // An older program leaves the tag of the former name.
     alice.ok(&["tag", "Grandma", "--person", "Grandmama"]);
+    alice.ok(&["tag", "street", "--person", "Grandmama"]);
     let (guest, images) = (Curl::new(&world, "guest", "a guest"), alice.json(&["get-images"]));
     let has_name = |bytes: &[u8]| String::from_utf8_lossy(bytes).replace('\0', "").contains("Grandma");
 
     for (flags, is_told) in [(&["--names"][..], true), (&[], false)] {
         let link = alice.json(&[&["guest-link", "--originals"], flags].concat());
         let get = |route: &str| guest.get(&format!("{}{route}", text(&link, "url")));
-        for query in
-            ["months?person=Grandmama", "tiles?person=Grandmama", "tiles?tag=grandma", "tiles?tag=grandmama"]
-        {
+        for query in [
+            "months?person=Grandmama", "tiles?person=Grandmama", "tiles?tag=grandma", "tiles?tag=grandmama",
+            "tiles?tag=People", "months?tag=street",
+        ] {
             assert_eq!(get(&format!("api/{query}")).json()["total"], if is_told { 8 } else { 0 }, "{query}");
         }
-        assert_eq!(get("api/tiles?tag=People").json()["total"], 8);
         let with_own_grant = get("api/tiles?person=Grandmama&names=true&guest=names");
         assert_eq!(with_own_grant.status, 400);
         for image in images["images"].as_array().unwrap() {
@@ -77,6 +78,7 @@ fn no_answer_or_file_names_anybody_when_read_back() {
                 (is_told, is_told),
                 "{name}"
             );
+            assert_eq!(details.text().contains("street"), is_told, "{name}");
             assert_eq!(image["size"], original.len(), "{name}");
             assert_eq!(has_name(&original), is_told, "{name}");
             assert!(!has_name(&get("small").body) && !has_name(&get("large").body), "{name}");

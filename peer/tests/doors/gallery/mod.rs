@@ -25,6 +25,7 @@ mod household;
 mod large_pictures;
 mod library;
 mod moving;
+mod nameless;
 mod page_commands;
 mod pairing;
 mod photos;

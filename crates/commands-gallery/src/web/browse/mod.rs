@@ -110,22 +110,20 @@ impl TimelineView {
             let beneath = || stacks.place(&top).map(|_| stacks.others([top], Reach::Beneath));
             matches(&top) || beneath().is_some_and(|all| all.iter().any(matches))
         };
-        let tells_names = self.guest.as_ref().is_none_or(|grant| grant.names);
         if let Some(tag) = self.tag.as_deref().filter(|tag| !tag.trim().is_empty()) {
             let wanted = commands_core::arguments::note_texts::checked_tag(tag)?;
-            let is_told = tells_names || !album.people().is_name(&wanted);
             let matches = |file: &BlobHash| {
-                is_told
-                    && album.tags(file).any(|tag| is_same_tag(tag, &wanted))
+                album.tags(file).any(|tag| is_same_tag(tag, &wanted))
                     && outside.as_ref().is_none_or(|outside| outside.tells_tag(file, &wanted))
             };
             keep(&|top| is_in_stack(top.file, &matches));
         }
         for name in self.person.iter().flat_map(|names| names.lines()) {
-            let person = album.people().named(name).filter(|_| tells_names);
+            let person = album.people().named(name);
             let files =
                 person.map(|person| PhotoPeople::of(node, album).files_with(person)).unwrap_or_default();
-            keep(&|top| files.contains(&top.file));
+            let is_told = |file: &BlobHash| outside.as_ref().is_none_or(|outside| outside.tells_names(file));
+            keep(&|top| files.contains(&top.file) && is_told(&top.file));
         }
         if let Some(name) = self.name.as_deref().map(str::trim).filter(|name| !name.is_empty()) {
             let pattern = name_pattern(name)?;

@@ -166,8 +166,8 @@ fn folders_become_tags_and_only_sensible_dates_count() {
     let tags = alice.ok(&["tags", "-a", "camera"]);
     assert!(["Screenshots", "Anna", "phone/Mia"].iter().all(|tag| tags.contains(tag)), "{tags}");
 
-    let link = alice.json(&["guest-link", "-a", "camera", "--yes"]);
-    for (tag, count) in [("Screenshots", 1), ("Anna", 0), ("phone/Mia", 0)] {
+    let link = alice.json(&["guest-link", "-a", "camera", "--names", "--yes"]);
+    for (tag, count) in [("Screenshots", 1), ("Anna", 1), ("phone/Mia", 0)] {
         let seen = phone.curl.get(&format!("{}api/tiles?tag={tag}", text(&link, "url"))).json();
         assert_eq!(seen["tiles"].as_array().unwrap().len(), count, "{tag}");
     }

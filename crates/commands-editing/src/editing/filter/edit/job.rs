@@ -4,7 +4,7 @@ use std::ops::ControlFlow;
 
 use crdt::fact::{Image, Version};
 use filters::Recipe;
-use metadata::rewrite::with_image_id;
+use metadata::rewrite::{with_image_id, without_people};
 use node::together::load_background;
 use parking_lot::Mutex;
 use versions::finishing::{LastTouches, Resolution};
@@ -16,7 +16,7 @@ use crate::editing::versions::{
     apply_with_progress, make_version, read_image_bytes, store_version, unless_stopped,
 };
 use commands_albums::images::finished::{SourceFiles, find_source_facts};
-use commands_core::outsiders::cuts::Lineage;
+use commands_core::outsiders::cuts::{Lineage, has_hide};
 use commands_core::prelude::*;
 
 /// Digits of a hash that make the id in a separate photo.
@@ -115,15 +115,17 @@ impl Jobs {
         let files = SourceFiles { picture: source.hash, original, needs_original: false };
         let facts = find_source_facts(node, files, &job.name, progress_sender).await?;
         let file = std::mem::take(&mut version.bytes);
-        version.bytes = blocking(move || as_own_photo(file, facts.resolution)).await;
+        let is_covered = job.lineage.as_ref().is_none_or(|lineage| has_hide(&lineage.steps.join("+")));
+        version.bytes = blocking(move || as_own_photo(file, facts.resolution, is_covered)).await;
 
         store_version(node, source, recipe.to_string(), version).await.map(Some)
     }
 }
 
 /// Nothing will say that this file is an edit, so it is cleaned now and not on its way out.
-fn as_own_photo(file: Vec<u8>, resolution: Option<Resolution>) -> Vec<u8> {
+fn as_own_photo(file: Vec<u8>, resolution: Option<Resolution>, is_covered: bool) -> Vec<u8> {
     let id = blake3::hash(&file).to_hex();
+    let file = if is_covered { without_people(file) } else { file };
     let file =
         LastTouches { resolution, wipes_second_pictures: true, ..LastTouches::default() }.give_to(file);
 
