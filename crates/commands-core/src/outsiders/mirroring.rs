@@ -39,7 +39,7 @@ fn mirrored_last(original: &Shape, base: &Edit, new: &Edit, shown: &Edit) -> Opt
     let unmirrored = [boxes, steps_with(base, &FRAMING_FILTERS), look].concat().join("+");
 
     let gives_new = |mirroring: &&str| {
-        let places = places_of(&format!("{unmirrored}+{mirroring}"));
+        let places = places_of(format!("{unmirrored}+{mirroring}").trim_start_matches('+'));
         places.is_some_and(|places| places.has_corners_of(&wanted) && places.keeps_boxes_of(&wanted))
     };
     let mirroring = MIRRORINGS.into_iter().find(gives_new)?;

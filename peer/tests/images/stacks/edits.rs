@@ -124,8 +124,8 @@ fn taking_a_crop_back_asks_only_while_outsiders_see_the_album() {
     for line in ["create-album private", "create-album public", "guest-link --album public"] {
         run(&home, line);
     }
-    run(&home, "copy-image a.bmp --no-stacks --album trip --to private");
     refuses(&home, "copy-image a.bmp --no-stacks --album trip --to public", "leaves out of a.bmp");
+    run(&home, "copy-image a.bmp --no-stacks --album trip --to private");
 }
 
 #[test]
