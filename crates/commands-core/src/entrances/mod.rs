@@ -27,6 +27,7 @@ mod stored_guests;
 pub mod televisions;
 pub mod tv_announcing;
 mod watched;
+pub mod worth_asking;
 
 use std::net::{IpAddr, Ipv4Addr};
 

@@ -4,9 +4,9 @@
 use node::stacks;
 
 use super::change::{FilterPurpose, FilterWish};
+use commands_core::entrances::worth_asking::worth_asking;
 use commands_core::outsiders::cuts::{Edits, Lineage};
 use commands_core::outsiders::hidden_parts::HiddenParts;
-use commands_core::outsiders::uncovering::worth_asking;
 use commands_core::prelude::*;
 use commands_editing::editing::versions::read_open_recipe;
 use commands_editing::editing::versions::sizing::recipe_for;

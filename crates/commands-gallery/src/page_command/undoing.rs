@@ -8,7 +8,8 @@ use super::rule::Work;
 use crate::web::change_report::{ChangeReport, FailedImage};
 use commands_core::changes::effects::Effect;
 use commands_core::command::asking::on_behalf_of;
-use commands_core::outsiders::uncovering::{require_consent, worth_asking};
+use commands_core::entrances::worth_asking::worth_asking;
+use commands_core::outsiders::uncovering::require_consent;
 use commands_core::prelude::*;
 use commands_upkeep::history::undo::{Undo, UndoReport, outcome_text, uncovered_by_undos};
 

@@ -5,7 +5,8 @@ use node::run::{Handle, Snapshot};
 
 use commands_core::command::{Consent, Otherwise, Question, Request, Result};
 use commands_core::edits::EditGuard;
-use commands_core::outsiders::uncovering::{require_consent, uncovered_by_request};
+use commands_core::entrances::worth_asking::uncovered_by_request;
+use commands_core::outsiders::uncovering::require_consent;
 use commands_core::reveals::{Revealed, SharedAlbum};
 use commands_members::people::add_user::AddUser;
 use commands_members::vaults::credentials::{CredentialList, ListCredentials};
