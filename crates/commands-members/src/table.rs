@@ -38,7 +38,7 @@ pub static COMMANDS: &[Entry] = &[
     Entry::request::<vaults::add_vault::AddVault>(),
     Entry::request::<vaults::add_library::AddLibrary>(),
     Entry::request::<vaults::for_household::PassOnVaults>(),
-    Entry::request::<vaults::credentials::ListCredentials>(),
+    Entry::request::<people::before_letting_in::BeforeLettingIn>(),
     Entry::command::<vaults::list_vaults::Vaults>(Group::Disk),
     Entry::typed::<vaults::rehearse::Arguments>("rehearse", Group::Disk),
     Entry::request::<vaults::rehearse::Rehearse>(),

@@ -25,9 +25,7 @@ use crate::pairing::make_link;
 use crate::progress::{Reporter, answer_with_progress};
 use crate::responses::{Answer, Outcome, json_response, response};
 use crate::{Gallery, GalleryState};
-use commands::api::{
-    Access, Agreed, Code, Failure, ListCredentials, PageAnswer, PersonsCode, RecoveryWords, Result,
-};
+use commands::api::{Access, Code, Failure, PersonsCode, RecoveryWords, Result};
 use commands::host::run_blocking;
 use commands::settings::Settings;
 use commands::sharing::{Browser, GalleryFolder, Holder, lan_address};
@@ -136,8 +134,6 @@ struct NamedPerson {
     name: String,
     #[serde(default)]
     albums: Vec<String>,
-    #[serde(default)]
-    agreed: Agreed,
 }
 
 async fn list_people(State(gallery): GalleryState) -> Answer {
@@ -148,16 +144,7 @@ async fn list_people(State(gallery): GalleryState) -> Answer {
 }
 
 async fn add_person(State(gallery): GalleryState, body: Body) -> Outcome {
-    let NamedPerson { name, albums, agreed } = read_json(body).await?;
-
-    let listing = ListCredentials { albums: albums.iter().cloned().map(Some).collect(), user: None };
-    let list = gallery.node.control().get(listing).await?;
-    if let Some(credentials) = list.missing_consent(&agreed.credentials) {
-        return Ok(json_response(Ok(PageAnswer::about_credentials(
-            &Agreed { credentials, ..agreed },
-            &list,
-        ))));
-    }
+    let NamedPerson { name, albums } = read_json(body).await?;
 
     let settings = gallery.node.settings();
     let added = Box::pin(household::add(settings, &gallery.node.control(), &name, &albums)).await?;

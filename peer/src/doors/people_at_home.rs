@@ -2,17 +2,17 @@
 
 use std::path::PathBuf;
 
-use commands::api::Feeders;
-use commands::api::{AddUser, HouseholdAction, HouseholdArguments, Reply, Request, Result};
-use commands::api::{CredentialList, ListCredentials};
+use commands::api::{BeforeLettingIn, HouseholdAction, HouseholdArguments, Reply, Result};
 use commands::control::Control;
 use commands::host::Host;
 use commands::ui::{Meter, Paint, Ui, render_reply};
 use commands::up::Up;
 use commands::{DoorTask, NodeFlags};
 use household::Removal;
+use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
+use super::perform::CommandError;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, question, up};
 
 pub(crate) fn run(invocation: &Invocation, arguments: HouseholdArguments) -> Result<u8> {
@@ -63,14 +63,8 @@ async fn carry_out(
         HouseholdAction::Add { name, also } => {
             // Never the current album, which may be the user's own camera.
             let albums: Vec<String> = invocation.flags.album.iter().cloned().chain(also).collect();
-            if !may_give_credentials(&albums, &host.control, ui).await? {
-                ui.print_message("nothing was changed\n");
-                return Ok(None);
-            }
             for album in &albums {
-                let grant = AddUser { album: Some(album.clone()), ..AddUser::new(name.join(" ")) };
-                if !may_share(&grant.into(), &host.control, ui).await? {
-                    ui.print_message("nothing was changed\n");
+                if !may_let_in(album, &host.control, ui).await? {
                     return Ok(None);
                 }
             }
@@ -124,28 +118,13 @@ async fn remove(
     Ok(Some(Reply::new(removed?)))
 }
 
-/// Asks before the new person gets the credentials of vaults. The node would ask only after their home is made.
-async fn may_give_credentials(albums: &[String], control: &Control, ui: &Ui) -> Result<bool> {
-    let listing = ListCredentials { albums: albums.iter().cloned().map(Some).collect(), user: None };
-    let list = control.get(listing).await?;
-    if list.shared.is_empty() {
-        return Ok(true);
+/// Puts the node's questions about a new member to the user. Returns whether all got a yes.
+async fn may_let_in(album: &str, control: &Control, ui: &Ui) -> Result<bool> {
+    let mut request = BeforeLettingIn { album: Some(album.to_owned()) }.into();
+
+    match Box::pin(question::ask_and_confirm(&mut request, control, ui, &CancellationToken::new())).await {
+        Ok(_) => Ok(true),
+        Err(CommandError::Failure(failure)) => Err(*failure),
+        Err(CommandError::Declined | CommandError::BrokenPipe) => Ok(false),
     }
-
-    let warning = list.warning_text();
-    let what_happens = warning.lines().next().unwrap_or_default();
-    question::is_agreed(warning.clone(), CredentialList::PROMPT, what_happens, ui).await
-}
-
-/// Names the phones that add to an album, and asks a person whether to go on. The node cannot ask that in time, since the new
-/// home is made before its account is let in.
-async fn may_share(grant: &Request, control: &Control, ui: &Ui) -> Result<bool> {
-    let Some(feeders) = Feeders::before(grant) else { return Ok(true) };
-
-    // The command itself reports a wrong album.
-    let Ok(connections) = control.get(feeders).await else { return Ok(true) };
-    let Some(warning) = Feeders::warning(&connections) else { return Ok(true) };
-
-    let what_happens = warning.lines().next().unwrap_or_default();
-    question::is_agreed(ui.spell_offers(&warning), "Share it?", what_happens, ui).await
 }

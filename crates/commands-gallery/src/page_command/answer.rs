@@ -68,13 +68,6 @@ impl PageAnswer {
         PageAnswer(Map::from_iter(keys))
     }
 
-    /// The question whether a new member may get these credentials.
-    pub fn about_credentials(agreed: &Agreed, list: &CredentialList) -> Self {
-        let mut answer = Self::question(agreed, &[]);
-        answer.0.insert("credentials".to_owned(), json!(list.shared));
-        answer
-    }
-
     /// The failure, with only what the page gets of the part that was done. A question for a terminal is dropped.
     pub(super) fn within(mut failure: Failure, detail: Detail) -> Failure {
         let done = failure.any_reply().and_then(|reply| keys_for_browser(reply, detail).ok());

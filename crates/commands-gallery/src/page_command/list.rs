@@ -66,6 +66,7 @@ use commands_members::keep::holders::Holders;
 use commands_members::keep::last_copies::{CutOff, LastCopies, LastCopiesConsent};
 use commands_members::keep::pin::Pin;
 use commands_members::keep::storage::{Storage, StorageChange};
+use commands_members::people::before_letting_in::BeforeLettingIn;
 use commands_members::people::chat::Chat;
 use commands_members::people::held::{Held, HeldAct};
 use commands_members::people::invite::{CancelInvite, Invite, InviteBack};
@@ -448,6 +449,7 @@ pub(super) fn rule_for(command: &str) -> Option<Rule> {
                 renew: page.get("renew")?,
             })
         }),
+        "before-letting-in" => at_home(|page| Ok(BeforeLettingIn { album: page.album()? })),
         "feeders" => at_home(|page| Ok(Feeders { album: page.album()?, link: None })),
         "connections" => at_home(|page| Ok(Connections { end: page.get("end")?, agree: page.get("agree")? })),
 

@@ -1,6 +1,7 @@
 //! Commands about members: roles, invitations and chat.
 
 pub mod add_user;
+pub mod before_letting_in;
 pub mod chat;
 pub mod held;
 pub mod invite;

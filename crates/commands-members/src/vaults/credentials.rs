@@ -1,7 +1,5 @@
 //! Who gets the credentials of a vault. They enter an album only by `add-vault --share`. From then on they are in its signed
 //! history, which every member gets in any role, also after the vault was removed. So letting somebody in asks first.
-//!
-//! Effects of `ListCredentials`: none.
 
 use node::vaults::Place;
 
@@ -79,71 +77,31 @@ impl SharedCredentials {
     }
 }
 
-/// Asks for the credentials that somebody would get if the user let them into these albums.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct ListCredentials {
-    /// `None` is the current album.
-    pub albums: Vec<Option<String>>,
-    /// The newcomer's name, if it is known.
-    pub user: Option<String>,
-}
-
+/// The credentials that a new member of an album would get.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CredentialList {
     pub shared: Vec<SharedCredentials>,
 }
 
-impl ListCredentials {
-    /// Leaves out what the command that lets somebody in refuses by itself: a wrong album, or a role that is too low.
-    pub fn find(&self, node: &Snapshot) -> CredentialList {
-        let is_newcomer = |album: &Album| {
-            let member = self.user.as_ref().and_then(|name| find_member(node, album, name).ok());
-            member.is_none_or(|member| node.is_paused(album.id(), member.user))
-        };
-
-        let mut shared = Vec::new();
-        for album in self.albums.iter().filter_map(|label| node.album(label.as_deref()).ok()) {
-            if rights::require_role(node, album, Role::Curator).is_ok() && is_newcomer(album) {
-                shared.extend(SharedCredentials::in_album(node, album));
-            }
-        }
-        CredentialList { shared }
-    }
-}
-
 impl CredentialList {
-    pub const PROMPT: &str = "Let them in?";
+    /// `None` if there are none, and where the command refuses by itself: for a wrong album, or a role that is too low.
+    pub fn for_newcomer(node: &Snapshot, album_label: Option<&str>, name: Option<&str>) -> Option<Self> {
+        let album = node.album(album_label).ok()?;
+        rights::require_role(node, album, Role::Curator).ok()?;
 
-    /// The consent that is still needed beyond the `given` one.
-    pub fn missing_consent(&self, given: &Consent) -> Option<Consent> {
-        let needed = Consent::to(&self.shared);
-        (!self.shared.is_empty() && !given.covers(&needed)).then_some(needed)
-    }
-
-    /// What a person has to know before they let somebody in.
-    pub fn warning_text(&self) -> String {
-        let lines: String = self.shared.iter().map(SharedCredentials::line).collect();
-        lines
-            + "until you change them at the provider, they open all that this login opens, and can delete it\n"
-    }
-}
-
-impl Command for ListCredentials {
-    const NAME: &str = "list-credentials";
-    const ACCESS: Access = Access::Local;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const ONLY_LOOKS: bool = true;
-
-    type Reply = CredentialList;
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.with(move |node| self.find(node)).await
+        let member = name.and_then(|name| find_member(node, album, name).ok());
+        let is_newcomer = member.is_none_or(|member| node.is_paused(album.id(), member.user));
+        let shared = SharedCredentials::in_album(node, album);
+        (is_newcomer && !shared.is_empty()).then_some(CredentialList { shared })
     }
 }
 
 impl Show for CredentialList {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        self.warning_text().into()
+        let lines: String = self.shared.iter().map(SharedCredentials::line).collect();
+        let danger =
+            "until you change them at the provider, they open all that this login opens, and can delete it\n";
+        (lines + danger).into()
     }
 }
 

@@ -111,7 +111,7 @@ pub struct Feeders {
 
 impl Feeders {
     /// What has to be asked before this request, if it lets others see an album.
-    pub fn before(request: &Request) -> Option<Feeders> {
+    fn before(request: &Request) -> Option<Feeders> {
         match request.revealed() {
             Revealed::Album(SharedAlbum::Named(album) | SharedAlbum::ForOutsiders(album)) => {
                 Some(Feeders { album, link: None })
@@ -124,7 +124,7 @@ impl Feeders {
     }
 
     /// What a person has to know before they share the album; `None` if nothing feeds it.
-    pub fn warning(feeders: &ConnectionList) -> Option<String> {
+    fn warning(feeders: &ConnectionList) -> Option<String> {
         let album = shorten(feeders.fed_album.as_deref()?, IMAGE_NAME_COLUMNS);
         let mut names = Vec::new();
         for entry in &feeders.connections {

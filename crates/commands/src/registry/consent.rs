@@ -1,15 +1,15 @@
 //! Refuses a request that reveals something (`Command::REVEALS`), unless it carries the consent to just that. The refusal has the
 //! question, with the request to send after a yes. The same goes for a selection that may be mistyped.
 
-use node::run::{Handle, Snapshot};
+use node::run::{Handle, Node, Snapshot};
 
 use commands_core::command::{Consent, Otherwise, Question, Request, Result};
 use commands_core::edits::EditGuard;
 use commands_core::entrances::worth_asking::uncovered_by_request;
 use commands_core::outsiders::uncovering::require_consent;
-use commands_core::reveals::{Revealed, SharedAlbum};
+use commands_core::reveals::Revealed;
 use commands_members::people::add_user::AddUser;
-use commands_members::vaults::credentials::{CredentialList, ListCredentials};
+use commands_members::vaults::credentials::CredentialList;
 use commands_sharing::phones::feeders::{FedAlbum, PhoneWarning};
 
 /// Returns the check that has to hold again when the command plans its edit, since a cut may arrive until then.
@@ -40,17 +40,20 @@ pub(super) fn require_for_doubts(request: &Request, doubts: &[String]) -> Result
 
 /// A new member gets the album's history, and with it the credentials of its shared vaults.
 pub(super) async fn require_for_credentials(request: &Request, node: &Handle) -> Result<()> {
-    let Revealed::Album(SharedAlbum::Named(album)) = request.revealed() else { return Ok(()) };
-    let user = request.get::<AddUser>().map(|grant| grant.user.clone());
-    let listing = ListCredentials { albums: vec![album], user };
+    let Some(album) = request.album_for_new_members() else { return Ok(()) };
+    let name = request.get::<AddUser>().map(|grant| grant.user.clone());
+    let find = move |node: &mut Node| CredentialList::for_newcomer(node, album.as_deref(), name.as_deref());
+    let Some(list) = node.with(find).await? else { return Ok(()) };
 
-    let list = node.with(move |node| listing.find(node)).await?;
-    let Some(needed) = list.missing_consent(&request.agreed.credentials) else { return Ok(()) };
+    let needed = Consent::to(&list.shared);
+    if request.agreed.credentials.covers(&needed) {
+        return Ok(());
+    }
 
     let mut confirmed = request.clone();
     confirmed.agreed.credentials = needed;
     let otherwise = Otherwise::Stop("nobody was let in".to_owned());
-    Err(Question::about(list, CredentialList::PROMPT, confirmed, otherwise).into())
+    Err(Question::about(list, "Let them in?", confirmed, otherwise).into())
 }
 
 /// Whoever sees an album also sees all that its phones send later. Returns the album for whose phones the user has agreed.

@@ -52,6 +52,7 @@
  *   "last-copies": Rust.LastCopyList,
  *   "connect": Rust.NewConnection,
  *   "connections": Rust.ConnectionList,
+ *   "before-letting-in": Rust.DoneMessage,
  *   "feeders": Rust.ConnectionList,
  *   "invite-tv": Rust.TvAddress,
  *   "admit-tv": Rust.TvEntry,

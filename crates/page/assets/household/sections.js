@@ -1,7 +1,7 @@
 // The household's parts of the page Account: on the computer the list of people, and on a person's phone the way to its setup.
 
 import { section } from "../account/fields.js";
-import { home } from "../core/api.js";
+import { albumApi, home } from "../core/api.js";
 import { tell } from "../core/dialogs.js";
 import { button, fill, fillList, h, icon, useStyle } from "../core/dom.js";
 import { errorText, showError } from "../core/feedback.js";
@@ -48,7 +48,11 @@ async function addPerson(me) {
     title: t("Add a person"),
     fields: [field(t("Name"), "name", { maxlength: 64 }), choices.length > 0 && h("div", null, h("p", { class: "muted" }, t("They can add to these albums:")), choices)],
     yes: t("Show the code"),
-    submit: ({ name, ...chosen }, options) => home.post("api/household/add", { name, albums: Object.keys(chosen) }, options),
+    submit: async ({ name, ...chosen }, options) => {
+      const ids = Object.keys(chosen);
+      for (const id of ids) await albumApi(id).run("before-letting-in");
+      return home.post("api/household/add", { name, albums: ids }, options);
+    },
   });
   if (code) await showCode(code);
 }
