@@ -126,10 +126,10 @@ fn a_file_whose_kind_was_not_noted_may_be_a_print() {
         db.commit_wait(db.scan("delivered", &[]).unwrap().into_iter().map(as_before).collect()).unwrap();
     }
 
-    assert!(refused(&home, &words("export out --size 40"), "exists").contains("older calotype"));
+    assert!(refused(&home, &words("export out --size 4"), "exists").contains("another format, size"));
     assert!(contents(&world) == prints);
 
-    assert_eq!(run(&home, "export out --jpeg --force")["already"], 3);
+    assert_eq!(run(&home, "export out --jpeg")["already"], 3);
     run(&home, "filter a.bmp invert --show");
     assert_eq!(run(&home, "export out --jpeg")["written"], 1);
 }

@@ -39,7 +39,7 @@ struct Delivered {
     photo: BlobHash,
     /// The text of `--as`.
     pattern: Option<String>,
-    /// Version 0.2.0 has noted neither this nor the picture. Its file may be a print, so it is of no export's kind.
+    /// Version 0.2.0 has noted neither this nor the picture.
     kind: Option<Kind>,
     /// The stored file that it was made of.
     picture: Option<BlobHash>,
@@ -168,9 +168,9 @@ impl Delivery {
 
     /// Adds the files of other kinds whose place this export would take to those of its own kind. That needs `--force`. Blocks.
     fn find_replaceable(&self) -> Result<BTreeSet<String>> {
-        let Order { dir, wishes, pattern, force, wanted } = &self.order;
+        let Order { dir, pattern, force, wanted, .. } = &self.order;
         let (own_kind, other_kinds): (Vec<_>, Vec<_>) =
-            self.earlier.values().partition(|note| note.kind == Some(Kind::of(*wishes)));
+            self.earlier.values().partition(|note| self.is_of_own_kind(note));
 
         let photos: BTreeSet<&BlobHash> = wanted.values().collect();
         let is_in_the_way = |note: &&Delivered| {
@@ -181,15 +181,26 @@ impl Delivery {
         let in_the_way: Vec<&Delivered> = other_kinds.into_iter().filter(is_in_the_way).collect();
 
         if !force && let Some(note) = in_the_way.iter().find(|note| self.own_hash(&note.name).is_some()) {
-            let which = match note.kind {
-                Some(_) => "an export with another format, size, quality or location",
-                None => "an export whose size and quality an older calotype has not noted",
-            };
-            let message = format!("{} is of {which}", dir.join(&note.name).display());
+            let path = dir.join(&note.name);
+            let message =
+                format!("{} is of an export with another format, size, quality or location", path.display());
             let hint = "export into another folder; --force replaces the files of that export";
             return Err(Failure::new(Code::Exists, message, hint));
         }
         Ok(own_kind.into_iter().chain(in_the_way).map(|note| note.name.clone()).collect())
+    }
+
+    /// Where no kind was noted, the file itself tells what matters most: whether it is larger than this export's pictures. Blocks.
+    fn is_of_own_kind(&self, note: &Delivered) -> bool {
+        let own_kind = Kind::of(self.order.wishes);
+        let fits_size = |long_side: u32| {
+            // A video keeps its size, and may be too long to be read here.
+            let limits = codec::Limits::default();
+            let bytes = decoder::explain::read_file(&self.order.dir.join(&note.name), limits.file_bytes_max);
+            let picture = bytes.ok().and_then(|bytes| codec::probe(&bytes, &limits).ok());
+            picture.is_none_or(|picture| picture.width.max(picture.height) <= long_side)
+        };
+        note.kind.map_or_else(|| own_kind.long_side.is_none_or(fits_size), |kind| kind == own_kind)
     }
 
     /// The files whose photo or edit was purged, here or before the album got a new owner.
@@ -211,12 +222,14 @@ impl Delivery {
         let stacks = node::stacks::current(node, album);
         let edits = Edits::of(album);
         let hidden = HiddenParts::in_other_albums(node, album);
+        let photos: BTreeSet<&BlobHash> = self.order.wanted.values().collect();
 
         let is_uncovered = |note: &&Delivered| {
             let purpose = match note.kind {
+                // Its picture is not known, and may have all boxes. So it goes only where this export has its photo.
+                None if !photos.contains(&note.photo) => return false,
                 _ if self.replaceable.contains(&note.name) => self.order.wishes.purpose,
                 Some(kind) => kind.purpose(),
-                // It may be a print that has all boxes.
                 None => return false,
             };
             let picture = note.picture.unwrap_or(note.photo);
