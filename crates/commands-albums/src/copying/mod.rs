@@ -294,7 +294,19 @@ impl Plan {
         for (&file, &is_new) in &files {
             let photo = Photo::among(&albums, stacks.top_above(&file).unwrap_or(file));
             let target = twins.target_of(file);
-            let words = words::Words { node, from, to, file, target, photo, is_new, is_move, terms, now };
+            let words = words::Words {
+                node,
+                from,
+                to,
+                file,
+                target,
+                photo,
+                is_new,
+                is_move,
+                terms,
+                copied: &files,
+                now,
+            };
             words.add_to(&mut draft);
             corrections.extend(words.corrections().map(Fact::from));
         }

@@ -27,6 +27,8 @@ pub(super) struct Words<'a> {
     pub(super) is_new: bool,
     pub(super) is_move: bool,
     pub(super) terms: &'a Terms,
+    /// All files that are copied.
+    pub(super) copied: &'a BTreeMap<BlobHash, bool>,
     pub(super) now: u64,
 }
 
@@ -51,10 +53,15 @@ impl Words<'_> {
     fn values(&self) -> impl Iterator<Item = Note> {
         let caption = self.from.noted(&self.file, Field::Caption).and_then(fitting);
         let shown = self.from.noted(&self.file, Field::Top).and_then(BlobHash::from_hex);
-        let shown = shown.map(|version| self.terms.twins.target_of(version).hex());
+        let mut values = vec![(Field::Caption, caption)];
+        values.extend(self.terms.takes_places.then(|| (Field::Place, self.place())));
 
-        let mut values = vec![(Field::Caption, caption), (Field::Place, self.place()), (Field::Top, shown)];
-        values.retain(|(field, _)| *field != Field::Place || self.terms.takes_places);
+        // The choice of an edit that stays behind would count as one whose edit was removed, and so might hide anything.
+        let stays_behind = |edit: &BlobHash| self.from.has_file(edit) && !self.copied.contains_key(edit);
+        if !shown.as_ref().is_some_and(stays_behind) {
+            values.push((Field::Top, shown.map(|edit| self.terms.twins.target_of(edit).hex())));
+        }
+
         values.retain(|(field, value)| self.is_written(*field, value.as_deref()));
         values.into_iter().map(|(field, value)| Note::of_file(self.target, field, value, self.now))
     }

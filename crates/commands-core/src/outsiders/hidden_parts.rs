@@ -94,6 +94,11 @@ impl<'a> HiddenParts<'a> {
         let mut readings = Vec::from_iter(picture.map(|picture| self.traced_back(picture)));
         readings.extend(picture.cloned());
         readings.push(Lineage::new(file, ""));
+
+        // A RAW or the film of a Live Photo shows what its photo does, also if the album with the box has only that photo.
+        let original = picture.map_or(file, |picture| picture.original);
+        let photo = stacks::current(self.node, self.origin.album).photo_of_pair(&original);
+        readings.extend(photo.map(|photo| Lineage::new(photo, "")));
         readings.dedup_by_key(|reading| reading.original);
 
         // The first reading that an edit knows tells most about the picture.
@@ -113,6 +118,8 @@ impl<'a> HiddenParts<'a> {
                         edit,
                         hides: true,
                         album: Some(boxed.album_name.clone()),
+                        is_private: false,
+                        shown_in: Some((self.origin.album.id(), file)),
                     });
                 }
             }

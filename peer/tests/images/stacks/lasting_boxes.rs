@@ -151,6 +151,41 @@ fn the_film_of_a_removed_photo_stays_hidden() {
 }
 
 #[test]
+fn the_film_of_a_live_photo_is_withheld_although_the_album_with_the_box_lacks_it() {
+    let world = World::new();
+    let home = album(&world);
+    write_shot(&world, "card/IMG_1.JPG", 2021);
+    write_shot(&world, "card/IMG_1.MOV", 2021);
+    run_all(&home, &["add-image card", "create-album family", "add-image card/IMG_1.JPG"]);
+    run(&home, "filter IMG_1.JPG hide:0,0,2,2");
+
+    let page = run(&home, "export --web page --no-stacks --album trip");
+    assert_eq!(names_in(&page["web"]["withheld"]), ["IMG_1.JPG", "IMG_1.MOV"]);
+}
+
+#[test]
+fn a_copy_without_its_crop_leaves_no_trace_that_counts_as_a_box() {
+    let world = World::new();
+    let home = album(&world);
+    run_all(&home, &["filter a.bmp crop:0,0,2,2 --show", "create-album other"]);
+    run(&home, "copy-image a.bmp --album trip --to other --no-stacks");
+
+    assert_eq!(withheld_in(&home, "other"), [""; 0]);
+    assert_eq!(withheld_in(&home, "trip"), [""; 0]);
+}
+
+#[test]
+fn a_new_person_of_the_household_gets_a_covered_face_only_after_a_yes() {
+    let world = World::new();
+    let home = album(&world);
+    hide_in_family(&home);
+
+    let unasked = home.run(&["household", "add", "mia", "--album", "trip"], "");
+    assert!(unasked.code == 2 && unasked.err.contains("in the album family"), "{unasked:?}");
+    assert_eq!(run(&home, "household")["people"], serde_json::json!([]));
+}
+
+#[test]
 fn the_boxes_of_an_album_that_was_quit_are_in_a_backup() {
     let world = World::new();
     let home = album(&world);
