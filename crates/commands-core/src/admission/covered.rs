@@ -13,10 +13,13 @@ pub(super) async fn covering_albums(
     id: AlbumId,
     arrivals: &[Arrival],
 ) -> Result<BTreeMap<BlobHash, String>> {
-    if arrivals.is_empty() {
+    // An edit that comes with its source shows no more than that does.
+    let files: BTreeSet<BlobHash> = arrivals.iter().map(|arrival| arrival.image.hash).collect();
+    let mut entries: Vec<Image> = arrivals.iter().map(|arrival| arrival.image.clone()).collect();
+    entries.retain(|entry| entry.version.as_ref().is_none_or(|version| !files.contains(&version.source)));
+    if entries.is_empty() {
         return Ok(BTreeMap::new());
     }
-    let entries: Vec<Image> = arrivals.iter().map(|arrival| arrival.image.clone()).collect();
 
     // A shell command may have loaded only this album.
     let suspects = entries.clone();

@@ -107,8 +107,12 @@ impl Terms {
                 library: Remedy::KeepOut,
                 ..Terms::NONE
             },
-            // A copy brings its boxes along, and asks about those that it would lose (`Command::REVEALS`).
             Way::Copy { .. } => Terms {
+                // The command has asked already if the album has members (`Command::REVEALS`). It knows of no invitations.
+                covered_part: remedy_if(
+                    viewers.has_open_invitation && viewers.members.is_empty(),
+                    Remedy::Ask,
+                ),
                 place: remedy_if(strip_gps && !viewers.are_all_among(source_members), Remedy::Remove),
                 comments: remedy_if(source_members.is_empty(), Remedy::Remove),
                 ..Terms::NONE
@@ -162,8 +166,10 @@ mod tests {
 
         for way in users_own_ways() {
             let terms = |viewers: &Viewers| Terms::of(&way, viewers, &users(&[]), true);
-            assert_eq!(terms(&invited), terms(&members(&[1])), "{way:?}");
-            assert_ne!(terms(&invited), Terms::NONE, "{way:?}");
+            let covered_part = terms(&invited).covered_part;
+
+            assert_ne!(covered_part, Remedy::None, "{way:?}");
+            assert_eq!(terms(&invited), Terms { covered_part, ..terms(&members(&[1])) }, "{way:?}");
         }
     }
 

@@ -61,7 +61,7 @@ use commands_core::rights::will_contribute;
 /// the setting strip_gps = true.
 ///
 /// --version-of adds a picture that you have edited in another program as a version of its photo. Nobody can verify such a
-/// version. If the photo has a crop or a box that hides something, --show asks first.
+/// version. If the photo has a box, or a crop in an album with a link, --show asks first.
 ///
 /// --dry-run checks the files and lists those that would be added, but adds nothing. --exclude leaves out the files and
 /// folders whose names match a pattern, also in ZIP files. A pattern with a slash matches the end of a path.
