@@ -270,7 +270,7 @@ class Story:
             shutil.copy(photo, watched)
 
         with bob.up():
-            watcher = bob.driver().start("watch-folder", watched, "--album", old_id, stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
+            watcher = bob.driver().start("watch-folder", watched, "--album", old_id, "--yes", stdout=subprocess.DEVNULL, stderr=subprocess.DEVNULL)
             self.stack.callback(stop, watcher)
             bob("published", "--update")
 

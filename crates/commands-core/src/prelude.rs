@@ -42,7 +42,7 @@ pub use crate::edits::{edit_by, plan_edit, write_edit_by};
 pub use crate::printing::done::{DoneMessage, reply_done};
 pub use crate::printing::page::{Page, page_with_next};
 pub use crate::printing::widths::*;
-pub use crate::reveals::{Reveals, SharedAlbum, UncoveredPhoto};
+pub use crate::reveals::{GivenOriginals, Reveals, SharedAlbum, UncoveredPhoto};
 pub use crate::rights;
 pub use crate::selection::short_names::TypedNames;
 

@@ -34,6 +34,16 @@ pub enum SharedAlbum {
     OfConnection(String),
 }
 
+/// The originals that a request gives to somebody, besides those that every new member gets.
+pub enum GivenOriginals {
+    /// Those of this album, by a new link.
+    ByNewLink(Option<String>),
+    /// Those that the published link with this id shows.
+    ByLink(String),
+    /// Those in the trash of this album, which a new curator can restore.
+    InTrash(Option<String>),
+}
+
 /// A photo of which more would be seen than its edit shows.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct UncoveredPhoto {
@@ -65,6 +75,8 @@ pub enum Doubt {
     Place { photo: String },
     /// Another command has removed the photo from this other album, and the user may mean that removal.
     RemovedApart { photo: String, album: String },
+    /// This other album has the photo. The user may mean a removal from there that has not arrived, or is undone already.
+    StillElsewhere { photo: String, album: String },
 }
 
 /// A [`Reveals`] whose function has been given its request, so that all requests can be treated alike.

@@ -222,6 +222,7 @@ fn a_copy_tells_of_a_part_that_another_album_hides_but_not_of_its_crop() {
         &[
             "add-image 1.bmp 2.bmp",
             "create-album club",
+            "guest-link",
             "create-album family",
             "copy-image *.bmp --album trip --to family",
             "filter 1.bmp hide:0,0,2,2 --show --as covered.png",

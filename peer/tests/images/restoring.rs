@@ -82,7 +82,11 @@ fn a_removed_image_stays_removed_when_its_watched_file_moves() {
     let watch = || {
         let log = std::fs::File::create(world.path("log")).unwrap();
         Up::not_ready(
-            bob.command(&["watch-folder", "phone"]).stdout(Stdio::null()).stderr(log).spawn().unwrap(),
+            bob.command(&["watch-folder", "phone", "--yes"])
+                .stdout(Stdio::null())
+                .stderr(log)
+                .spawn()
+                .unwrap(),
         )
     };
     let watching = watch();

@@ -111,6 +111,8 @@ fn a_box_takes_the_uncovered_file_out_under_any_name() {
 fn a_file_whose_kind_was_not_noted_may_be_a_print() {
     let world = World::new();
     let home = album(&world);
+    fs::write(world.path("large.bmp"), crate::world::bitmap(32, 32)).unwrap();
+    run(&home, "add-image large.bmp");
     run(&home, "export out --jpeg");
     let prints = contents(&world);
 
@@ -126,10 +128,10 @@ fn a_file_whose_kind_was_not_noted_may_be_a_print() {
         db.commit_wait(db.scan("delivered", &[]).unwrap().into_iter().map(as_before).collect()).unwrap();
     }
 
-    assert!(refused(&home, &words("export out --size 4"), "exists").contains("another format, size"));
+    assert!(refused(&home, &words("export out --size 16"), "exists").contains("another format, size"));
     assert!(contents(&world) == prints);
 
-    assert_eq!(run(&home, "export out --jpeg")["already"], 3);
+    assert_eq!(run(&home, "export out --jpeg")["already"], 4);
     run(&home, "filter a.bmp invert --show");
     assert_eq!(run(&home, "export out --jpeg")["written"], 1);
 }

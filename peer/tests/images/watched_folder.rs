@@ -210,7 +210,7 @@ fn the_setting_feeds_one_album_whichever_is_entered_later() {
 
     // Only a person changes the album.
     assert_eq!(
-        alice.json(&["config", "set", "watch_folder", "phone", "--album", "club"])["needs_restart"],
+        alice.json(&["config", "set", "watch_folder", "phone", "--album", "club", "--yes"])["needs_restart"],
         true
     );
     assert_eq!(up.end(), 0);

@@ -36,7 +36,7 @@ fn asked(home: &Home<'_>, words: &[&str]) -> String {
 }
 
 fn positions_in(world: &World, folder: &str) -> String {
-    let flags = ["-q", "-r", "-if", "$GPSLatitude or $GPSCoordinates", "-p", "$FileName"];
+    let flags = ["-q", "-r", "-if", "$GPSLatitude =~ /[1-9]/", "-p", "$FileName"];
     let output = Command::new("exiftool").args(flags).arg(world.path(folder)).output().unwrap();
     String::from_utf8(output.stdout).unwrap()
 }
@@ -86,9 +86,15 @@ fn with_strip_gps_a_copy_reaches_the_members_without_its_place_and_with_all_else
     let kept = alice.json(&["copy-image", "*", "--album", "mine", "--to", "archive"]);
     assert_eq!(kept["stripped"], Value::Null);
     assert!(
-        asked(&alice, &["add-user", "bob"])
-            .contains("would get the location of rome.jpg, scan.jpg and walk.mov")
+        asked(&alice, &["add-user", "bob"]).contains("tell the location of rome.jpg, scan.jpg and walk.mov")
     );
+    asked(&alice, &["guest-link", "--originals"]);
+    alice.ok(&["guest-link"]);
+
+    // Only a curator can get a photo out of the trash.
+    alice.ok(&["remove-image", "*", "--yes"]);
+    alice.ok(&["add-user", "bob"]);
+    assert!(asked(&alice, &["set-role", "bob", "curator"]).contains("a curator can restore"));
 }
 
 #[test]
@@ -146,6 +152,8 @@ fn a_library_with_hidden_photos_enters_a_shared_album_only_after_a_yes() {
 
     let why = asked(&alice, &["add-image", "immich", "--album", "trip"]);
     assert!(why.contains("hidden or deleted in the library"), "{why}");
+    std::os::unix::fs::symlink(world.path("immich/library/admin"), world.path("link")).unwrap();
+    asked(&alice, &["add-image", "link", "--album", "trip"]);
     alice.ok(&["add-image", "immich", "--album", "trip", "--dry-run"]);
     alice.ok(&["add-image", "immich", "--album", "mine"]);
 
@@ -181,7 +189,10 @@ fn a_restore_in_all_albums_asks_before_it_guesses_a_shared_one() {
     alice.ok(&["remove-image", "a.bmp", "--album", "trip"]);
 
     let why = asked(&alice, &["restore", "a.bmp", "--all-albums"]);
-    assert!(why.contains("a.bmp would return to trip, and not to mine"), "{why}");
+    assert!(
+        why.contains("a.bmp would return to trip, although another command has removed it from mine"),
+        "{why}"
+    );
     assert_eq!(names_in(&alice, "trip"), [""; 0]);
 
     let mut person = crate::world::terminal::Person::sit(&world, "alice");
@@ -191,6 +202,40 @@ fn a_restore_in_all_albums_asks_before_it_guesses_a_shared_one() {
     person.types("yes\r");
     wait_for_names(&alice, "trip", &["a.bmp"]);
     assert_eq!(names_in(&alice, "mine"), [""; 0]);
+
+    // The user may mean a removal from `mine` that has not arrived here, or that is undone already.
+    alice.ok(&["remove-image", "a.bmp", "--album", "trip"]);
+    alice.ok(&["restore", "a.bmp", "--album", "mine"]);
+    assert!(asked(&alice, &["restore", "a*", "--all-albums"]).contains("a.bmp is still in mine"));
+}
+
+#[test]
+fn a_restore_in_all_albums_knows_a_copy_without_its_place() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let (alice, _bob, _peers) = trip_and_mine(&world);
+    photo(&world, "rome.jpg", &COLOSSEUM);
+    alice.ok(&["add-image", "rome.jpg"]);
+    alice.ok(&["config", "set", "strip_gps", "true"]);
+    alice.ok(&["copy-image", "rome.jpg", "--to", "trip"]);
+    for album in ["trip", "mine"] {
+        alice.ok(&["remove-image", "rome.jpg", "--album", album]);
+    }
+
+    asked(&alice, &["restore", "rome*", "--all-albums"]);
+    assert_eq!(names_in(&alice, "trip"), [""; 0]);
+}
+
+#[test]
+fn a_list_in_one_excluded_pattern_is_doubted() {
+    let world = World::new();
+    let alice = crate::world::set_ups::album(&world);
+    fs::create_dir_all(world.path("card/Private")).unwrap();
+    world.image("card/Private/d.bmp", 4);
+
+    assert!(asked(&alice, &["add-image", "card", "--exclude", "Private,*.CR3"]).contains("is not left out"));
 }
 
 #[test]

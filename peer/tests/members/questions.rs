@@ -5,7 +5,7 @@ use std::fs;
 use crate::world::{Home, World};
 
 /// The lines of each flow, then what it asks in an album that nobody else sees, and in one with a member and a guest link.
-/// `mine` and `archive` are private albums, and `mine` has a box on `kid.bmp`.
+/// `mine`, `archive` and `third` are private albums, and `mine` has a box on `kid.bmp`.
 const FLOWS: [(&str, &str, &str); 20] = [
     ("add-image a.bmp b.bmp c.bmp", "", ""),
     ("add-image card --exclude *.CR3", "", ""),
@@ -21,9 +21,13 @@ const FLOWS: [(&str, &str, &str); 20] = [
     ("copy-image plain.bmp --album mine --to album", "", ""),
     ("move-image other.bmp --album mine --to album; undo", "", ""),
     ("copy-image kid.bmp --album mine --to album", "", "this would show what"),
-    ("copy-image c.bmp --to archive", "", ""),
+    (
+        "copy-image c.bmp --to archive; add-image kid.bmp --album archive; copy-image kid.bmp --album archive --to third",
+        "",
+        "",
+    ),
     ("export prints --shown; export prints --shown", "", ""),
-    ("export small --size 8; export page --web; save c.bmp saved.bmp", "", ""),
+    ("export small --size 16; export --web page; save c.bmp saved.bmp", "", ""),
     ("config set strip_gps true; remove-image c.bmp; undo; config unset strip_gps", "", ""),
     ("add-image immich", "", "album would also get the photos that are hidden"),
     ("config set watch_folder card --album album", "", "all that appears in"),
@@ -34,13 +38,14 @@ fn questions_of_flows(world: &World, alice: &Home<'_>) -> Vec<Vec<String>> {
     fs::create_dir_all(world.path("immich/library")).unwrap();
     fs::write(world.path("immich/library/.immich"), "").unwrap();
     fs::create_dir(world.path("card")).unwrap();
-    for (seed, name) in (1..).zip("a b c d plain other kid card/e immich/library/f".split(' ')) {
+    for (seed, name) in (1_u8..).zip("a b c d plain other kid card/e immich/library/f".split(' ')) {
         let mut picture = crate::world::bitmap(32, 32);
-        *picture.last_mut().unwrap() = seed;
+        picture[1000..2000].fill(seed * 25);
         fs::write(world.path(&format!("{name}.bmp")), picture).unwrap();
     }
 
     alice.ok(&["create-album", "archive"]);
+    alice.ok(&["create-album", "third"]);
     alice.ok(&["create-album", "mine"]);
     alice.ok(&["add-image", "plain.bmp", "other.bmp", "kid.bmp"]);
     alice.ok(&["filter", "kid.bmp", "hide:4,4,16,16", "--show"]);

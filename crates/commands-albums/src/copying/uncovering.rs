@@ -6,6 +6,7 @@ use node::stacks::{self, Reach};
 use super::transfer::Transfer;
 use crate::images::remove_image::uncovered_by_removal;
 use commands_core::common::transfers::has_other_members;
+use commands_core::entrances::AlbumAudience;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
@@ -40,8 +41,13 @@ impl Transfer {
         let are_all_seen = has_other_members(node, to);
         let is_seen = |file: &BlobHash| are_all_seen || is_shown_itself(file) || is_shown_edit(file);
 
+        // A box holds in a private album too, and whoever shares that is asked then. But a copy replaces a choice that the album
+        // has made earlier, which would lift the box.
+        let is_private = AlbumAudience::of(node, to).is_empty();
+        let is_at_stake = |file: &BlobHash| !is_private || to.noted(file, crdt::note::Field::Top).is_some();
+
         let hidden = HiddenParts::in_any_album(node, from);
-        for file in copied.iter().filter(|file| !to.has_file(file) && is_seen(file)) {
+        for file in copied.iter().filter(|file| !to.has_file(file) && is_seen(file) && is_at_stake(file)) {
             uncovered.extend(hidden.shown_by_file(*file));
         }
 

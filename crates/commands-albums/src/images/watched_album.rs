@@ -4,7 +4,7 @@
 //! An album that a person has named for the folder comes first. Next comes the album to which files of the folder have been added
 //! before. Only a folder without such files may get the current album.
 //!
-//! Effects of `FindWatchedAlbum`: adds a right.
+//! Effects of `FindWatchedAlbum`: part of `watch-folder`.
 
 use std::io::ErrorKind;
 use std::path::Path;

@@ -6,6 +6,7 @@ use crdt::fact::Image;
 use crate::arrivals::Arrival;
 use crate::outsiders::hidden_parts::HiddenParts;
 use crate::prelude::*;
+use crate::reveals::Doubt;
 
 /// For each of these files of which another album covers a part, the name of that album.
 pub(super) async fn covering_albums(
@@ -40,9 +41,17 @@ pub(super) async fn covering_albums(
     node.read_snapshot(judge).await?
 }
 
+pub(super) async fn doubts(node: &Handle, id: AlbumId, arrivals: &[Arrival]) -> Result<Vec<Doubt>> {
+    let covering = covering_albums(node, id, arrivals).await?;
+    let doubt_about = |Arrival { image, .. }: &Arrival| {
+        Some(Doubt::Covered { photo: image.name.clone(), album: covering.get(&image.hash)?.clone() })
+    };
+    Ok(arrivals.iter().filter_map(doubt_about).collect())
+}
+
 pub(super) fn refusal(covering_album: &str) -> Failure {
     let why =
         format!("the album {} hides a part of it, which the members here would see", clean(covering_album));
-    let hint = "\0/copyImage from that album brings its box along; or add it to a private album, and copy it from there";
+    let hint = "add it to a private album and copy it from there, which asks; from an album that has the box, \0/copyImage brings that along";
     Failure::new(Code::Usage, why, hint)
 }

@@ -2,6 +2,8 @@
 
 use crdt::story::GoneView;
 
+use super::AlbumChoice;
+use crate::arrivals::Arrival;
 use crate::command::asking::require_yes_to;
 use crate::entrances::{Feed, upload_audience_text};
 use crate::prelude::*;
@@ -24,13 +26,18 @@ pub(super) async fn require_yes(node: &Handle, id: AlbumId, doubts: Vec<Doubt>) 
     };
     let (album, viewers) = node.with(describe_album).await??;
 
-    let mut text: String = doubts.iter().take(NAMED_MAX).map(|doubt| line_of(doubt, &album)).collect();
-    if doubts.len() > NAMED_MAX {
-        text += &format!("the same goes for {} more\n", doubts.len() - NAMED_MAX);
-    }
+    let mut text = lines_of(&doubts, &album);
     text += &format!("{album} is seen by {}\n", viewers.as_deref().unwrap_or("whoever has a link to it"));
 
     require_yes_to(&(id, &doubts), text, "Share it?", &doubts)
+}
+
+pub(super) fn lines_of(doubts: &[Doubt], target: &str) -> String {
+    let mut lines: String = doubts.iter().take(NAMED_MAX).map(|doubt| line_of(doubt, target)).collect();
+    if doubts.len() > NAMED_MAX {
+        lines += &format!("the same goes for {} more\n", doubts.len() - NAMED_MAX);
+    }
+    lines
 }
 
 fn line_of(doubt: &Doubt, target: &str) -> String {
@@ -46,38 +53,60 @@ fn line_of(doubt: &Doubt, target: &str) -> String {
         Doubt::Place { photo } => {
             format!("{target} would get {} as it is, which may tell where it was taken\n", cut(photo))
         }
+        Doubt::StillElsewhere { photo, album } => {
+            format!("{} is still in {}, and would return to {target}\n", cut(photo), cut(album))
+        }
         Doubt::RemovedApart { photo, album } => format!(
-            "{} would return to {target}, and not to {}, from which another command has removed it\n",
+            "{} would return to {target}, although another command has removed it from {}\n",
             cut(photo),
             cut(album)
         ),
     }
 }
 
-/// Names the files that another command has removed from another album. Which removal the user made last cannot be known, since
-/// clocks err, and removals arrive in any order.
-pub(super) fn about_removals(node: &Snapshot, id: AlbumId, files: &BTreeSet<BlobHash>) -> Result<Vec<Doubt>> {
+/// Names the photos for which the user may have meant another album. Which removal they made last cannot be known, since clocks err,
+/// and removals arrive late and in any order.
+pub(super) fn about_album(
+    node: &Snapshot,
+    id: AlbumId,
+    choice: AlbumChoice,
+    arrivals: &[Arrival],
+) -> Result<Vec<Doubt>> {
+    // A copy without its place is another file, but it has kept its name.
+    let originals = arrivals.iter().map(|arrival| &arrival.image).filter(|image| image.version.is_none());
+    let names: BTreeSet<&String> = originals.clone().map(|image| &image.name).collect();
+    let files: BTreeSet<BlobHash> = arrivals.iter().map(|arrival| arrival.image.hash).collect();
     let removed_from = |album: &Album| {
         let mut removed = album.gone();
-        removed.retain(|view| files.contains(&view.image.hash));
+        removed.retain(|view| files.contains(&view.image.hash) || names.contains(&view.image.name));
         removed
     };
+
     // The commands by which several albums have lost a photo at one go are one change.
     let change_of = |album: &Album, view: &GoneView| {
         let command = album.command_of(&view.removal).unwrap_or(view.removal);
-        Some((view.image.hash, node.change_of(album.id(), command)?.hex()))
+        Some((view.image.name.clone(), node.change_of(album.id(), command)?.hex()))
     };
-
     let target = album_here(node, id)?;
     let own_changes: BTreeSet<_> =
         removed_from(target).iter().filter_map(|view| change_of(target, view)).collect();
 
     let mut doubts = BTreeMap::new();
     for album in library(node).filter(|album| album.id() != id) {
-        for view in removed_from(album) {
+        let album_name = || album.name().to_owned();
+
+        for image in
+            originals.clone().filter(|image| choice == AlbumChoice::Guessed && album.has_file(&image.hash))
+        {
+            doubts.insert(
+                image.name.clone(),
+                Doubt::StillElsewhere { photo: image.name.clone(), album: album_name() },
+            );
+        }
+        for view in removed_from(album).into_iter().filter(|view| !album.has_file(&view.image.hash)) {
             if change_of(album, &view).is_none_or(|change| !own_changes.contains(&change)) {
-                let doubt = Doubt::RemovedApart { photo: view.image.name, album: album.name().to_owned() };
-                doubts.insert(view.image.hash, doubt);
+                let photo = view.image.name;
+                doubts.insert(photo.clone(), Doubt::RemovedApart { photo, album: album_name() });
             }
         }
     }

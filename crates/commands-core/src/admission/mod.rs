@@ -10,17 +10,20 @@
 //! | `covered` | finds the files of which another album covers a part |
 //! | `places` | finds the files that tell their place, and stores copies without it |
 //! | `doubts` | asks the user |
+//! | `sharing` | asks about what has entered earlier, before an album gets a wider audience |
 
 mod covered;
 mod doubts;
 mod places;
 mod rule;
+mod sharing;
 
 use node::vaults::open_seats;
 
-pub use self::places::{Twin, require_yes_to_places};
-pub use self::rule::Way;
+pub use self::places::Twin;
+pub use self::rule::{AlbumChoice, Way};
 use self::rule::{Remedy, Terms, Viewers};
+pub use self::sharing::{require_yes_to_places, require_yes_to_trash};
 use crate::arrivals::{Admitted, Arrival};
 use crate::edits::PlannedEdit;
 use crate::entrances::{AlbumAudience, other_members};
@@ -61,16 +64,11 @@ pub async fn admit(node: &Handle, id: AlbumId, way: &Way, arrivals: Vec<Arrival>
     }
 
     // 2. Parts that other albums cover.
-    if terms.covered_part != Remedy::None {
+    if terms.covered_part == Remedy::Ask {
+        doubts.extend(Box::pin(covered::doubts(node, id, &arrivals)).await?);
+    } else if terms.covered_part == Remedy::KeepOut {
         let covering = Box::pin(covered::covering_albums(node, id, &arrivals)).await?;
-        for arrival in &arrivals {
-            let Some(album) = covering.get(&arrival.image.hash) else { continue };
-            if terms.covered_part == Remedy::Ask {
-                doubts.push(Doubt::Covered { photo: arrival.image.name.clone(), album: album.clone() });
-            } else {
-                kept_out.insert(arrival.image.hash, covered::refusal(album));
-            }
-        }
+        kept_out.extend(covering.iter().map(|(file, album)| (*file, covered::refusal(album))));
     }
 
     // 3. Places.
@@ -81,9 +79,10 @@ pub async fn admit(node: &Handle, id: AlbumId, way: &Way, arrivals: Vec<Arrival>
     }
 
     // 4. Photos that may be meant for another album.
-    if terms.guessed_album == Remedy::Ask {
-        let files = arrivals.iter().map(|arrival| arrival.image.hash).collect();
-        doubts.extend(node.read_snapshot(move |node| doubts::about_removals(node, id, &files)).await??);
+    if let (Remedy::Ask, Way::Unchanged(choice)) = (terms.guessed_album, way) {
+        let (choice, arrivals) = (*choice, arrivals.clone());
+        doubts
+            .extend(node.read_snapshot(move |node| doubts::about_album(node, id, choice, &arrivals)).await??);
     }
     Box::pin(doubts::require_yes(node, id, doubts)).await?;
 
@@ -135,7 +134,7 @@ async fn terms_for_new_files(
 fn viewers_of(node: &Node, album: &Album, way: &Way) -> Viewers {
     let links = match way {
         // A link for chosen photos gets no new ones, but it shows one again that comes back.
-        Way::Unchanged { .. } => AlbumAudience::of(node, album).links,
+        Way::Unchanged(_) => AlbumAudience::of(node, album).links,
         _ => AlbumAudience::of_new_photos(node, album).links,
     };
     Viewers {

@@ -3,12 +3,9 @@
 
 use node::images::import::StrippedFile;
 
-use super::doubts::NAMED_MAX;
 use crate::arrivals::Arrival;
-use crate::command::asking::require_yes_to;
 use crate::prelude::*;
 use crate::reveals::Doubt;
-use crate::selection::camera_facts;
 
 /// A stored file without its place.
 #[derive(Debug, Clone, Copy)]
@@ -58,40 +55,4 @@ pub(super) async fn doubts(node: &Handle, arrivals: &[Arrival]) -> Vec<Doubt> {
         }
     }
     doubts
-}
-
-/// Asks before an album gets a new member, if the user's photos in it have places. They came before the setting, or were copied while
-/// the album was private.
-pub async fn require_yes_to_places(
-    node: &Handle,
-    album_label: Option<String>,
-    progress_sender: &ProgressSender,
-) -> Result<()> {
-    if !node.strip_gps.is_on().await {
-        return Ok(());
-    }
-
-    let list_own_photos = move |node: &Snapshot| {
-        let album = node.album(album_label.as_deref()).ok()?;
-        let mut views: Vec<_> = album.images().collect();
-        views.retain(|view| Some(view.added_by) == node.user() && view.image.version.is_none());
-        Some((album.id(), shorten(album.name(), IMAGE_NAME_COLUMNS), node.image_entries(album, views)))
-    };
-    // The command itself reports a wrong album.
-    let Some((id, album, photos)) = node.read_snapshot(list_own_photos).await? else { return Ok(()) };
-
-    let facts = camera_facts::read(node, id, &photos, progress_sender).await;
-    let with_places = photos.into_iter().zip(facts).filter(|(_, facts)| facts.position.is_some());
-    let names: Vec<String> = with_places.map(|(photo, _)| photo.name).collect();
-    if names.is_empty() {
-        return Ok(());
-    }
-
-    let text = format!(
-        "although strip_gps is on, a member of {album} would get the location of {}\n\
-         to leave it out, share a new album first, and then copy the photos there with \0/copyImage\n",
-        clean(&human::list_names(&names, NAMED_MAX))
-    );
-    let doubts: Vec<Doubt> = names.into_iter().map(|photo| Doubt::Place { photo }).collect();
-    require_yes_to(&(id, &doubts), text, "Share it?", &doubts)
 }

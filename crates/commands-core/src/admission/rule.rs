@@ -17,12 +17,21 @@ pub enum Way {
     /// From another album.
     Copy { from: AlbumId },
     /// A file that has to stay as it is: one from the trash, or one that is named by its hash.
-    Unchanged {
-        /// Whether the program has chosen the album, because the user has named only the photo.
-        is_album_guessed: bool,
-    },
-    /// Made of the album's own photos, or carried over from the album that it continues.
+    Unchanged(AlbumChoice),
+    /// Made of the album's own photos, or written once more: for a successor, or for a revoked computer.
     Within,
+}
+
+/// Who has chosen the album to which a photo returns.
+#[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum AlbumChoice {
+    #[default]
+    User,
+    /// The program, and the user has seen that album beside the photo.
+    Shown,
+    /// The program. The user has named only the photo.
+    Guessed,
 }
 
 /// Who besides the user has the photos of an album, or will get them without a further question.
@@ -117,10 +126,10 @@ impl Terms {
                 comments: remedy_if(source_members.is_empty(), Remedy::Remove),
                 ..Terms::NONE
             },
-            Way::Unchanged { is_album_guessed } => Terms {
+            Way::Unchanged(choice) => Terms {
                 place: remedy_if(strip_gps, Remedy::Ask),
                 covered_part: for_covered_part(Remedy::Ask),
-                guessed_album: remedy_if(*is_album_guessed, Remedy::Ask),
+                guessed_album: remedy_if(*choice != AlbumChoice::User, Remedy::Ask),
                 ..Terms::NONE
             },
             // An outsider's file is their own, and a refusal would tell them about the user's other albums.
@@ -149,7 +158,7 @@ mod tests {
             Way::Upload,
             Way::Feed(Feed::Automatic, Agreement::default()),
             COPY,
-            Way::Unchanged { is_album_guessed: true },
+            Way::Unchanged(AlbumChoice::Guessed),
         ]
     }
 

@@ -4,6 +4,9 @@
 use super::{Consent, Otherwise, Question, Request, Result};
 use crate::reveals::Doubt;
 
+/// Most doubts that a question carries. It is more than a page names, so the page can tell that there are others.
+const DOUBTS_MAX: usize = 10;
+
 tokio::task_local! {
     static RUNNING_REQUEST: Request;
 }
@@ -31,7 +34,7 @@ pub(crate) fn require_yes_to(
 
     confirmed.agreed.admitting.push(needed);
     let question = Question::new(text, prompt, confirmed, Otherwise::Stop("nothing was shared".to_owned()));
-    Err(Question { doubts: doubts.to_vec(), ..question }.into())
+    Err(Question { doubts: doubts.iter().take(DOUBTS_MAX).cloned().collect(), ..question }.into())
 }
 
 /// For a trial of one part of a change, by which all questions come before any part is carried out. Any other failure is for that

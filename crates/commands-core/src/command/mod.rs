@@ -40,7 +40,7 @@ pub use self::table::{AlbumInHints, Entry, Group, RequestEntry, Typed, TypedEntr
 pub use self::table::{asks_as_typed, asks_in_album};
 pub use self::warnings::{AudienceChange, Onlooker, StillShown, Warnings, WrongExtension};
 use crate::arguments::context::Layout;
-use crate::reveals::Reveals;
+use crate::reveals::{GivenOriginals, Reveals};
 use crate::selection::all_albums::ForPhotos;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
@@ -149,6 +149,11 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
 
     /// What a change means with `--all-albums`. `None` if it needs an album.
     fn for_photos(&self) -> Option<ForPhotos> {
+        None
+    }
+
+    /// The node asks first if they have places despite `strip_gps`, or parts that another album covers.
+    fn given_originals(&self) -> Option<GivenOriginals> {
         None
     }
 

@@ -29,8 +29,7 @@ pub struct Question<R = Request> {
     /// The photos of which a yes would show more, for the gallery's page.
     #[serde(skip)]
     pub uncovered: Vec<UncoveredPhoto>,
-    /// What a yes would let into an album that others see, for the gallery's page.
-    #[serde(skip)]
+    /// The first of what a yes would let others get, for the gallery's page.
     pub doubts: Vec<Doubt>,
 }
 
@@ -128,7 +127,7 @@ impl Question {
             otherwise,
             facts: None,
             uncovered: Vec::new(),
-            doubts: Vec::new(),
+            doubts: self.doubts.clone(),
         })
     }
 }

@@ -13,7 +13,7 @@ use serde::{Deserialize, Serialize};
 
 use super::{Access, Command, Consent, Form, Reply, ReplyType, Result, TypedFile};
 use crate::arguments::context::Layout;
-use crate::reveals::{Revealed, SharedAlbum};
+use crate::reveals::{GivenOriginals, Revealed, SharedAlbum};
 use crate::selection::all_albums::ForPhotos;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
@@ -182,6 +182,7 @@ pub trait AnyCommand: Any + Debug + Send + Sync {
     fn album(&self) -> Option<&str>;
     fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)>;
     fn for_photos(&self) -> Option<ForPhotos>;
+    fn given_originals(&self) -> Option<GivenOriginals>;
     fn bears_mistyped_selection(&self) -> bool;
     fn next_page(&self, reply: &Reply) -> Option<Request>;
     fn set_password(&mut self, password: Secret);
@@ -260,6 +261,10 @@ impl<C: Command> AnyCommand for C {
 
     fn for_photos(&self) -> Option<ForPhotos> {
         Command::for_photos(self)
+    }
+
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        Command::given_originals(self)
     }
 
     fn bears_mistyped_selection(&self) -> bool {

@@ -50,22 +50,21 @@ impl PageAnswer {
     /// The node's question whether the command may reveal something. After a yes, the page sends the command again with `agreed`.
     /// Without `uncovered`, `doubts` and `credentials`, the question is about the phones and folders that add to the album.
     pub(super) fn question_in(failure: &Failure) -> Option<Self> {
-        let Question { confirmed, uncovered, doubts, facts, .. } = Question::<Request>::of(failure)?;
-        if confirmed.agreed == Agreed::default() {
-            return None;
-        }
-
-        let mut answer = Self::question(&confirmed.agreed, uncovered);
-        answer.0.insert("doubts".to_owned(), json!(doubts));
-        if let Some(list) = facts.as_ref().and_then(Reply::get::<CredentialList>) {
-            answer.0.insert("credentials".to_owned(), json!(list.shared));
-        }
-        Some(answer)
+        let question = Question::<Request>::of(failure)?;
+        let agreed = &question.confirmed.agreed;
+        (*agreed != Agreed::default()).then(|| Self::question(agreed, question))
     }
 
-    pub fn question(agreed: &Agreed, uncovered: &[UncoveredPhoto]) -> Self {
-        let keys = [("agreed".to_owned(), json!(agreed)), ("uncovered".to_owned(), json!(uncovered))];
-        PageAnswer(Map::from_iter(keys))
+    /// `agreed` is that of the question's confirmed request.
+    pub fn question<R>(agreed: &Agreed, question: &Question<R>) -> Self {
+        let credentials = question.facts.as_ref().and_then(Reply::get::<CredentialList>);
+        let keys = [
+            ("agreed", json!(agreed)),
+            ("uncovered", json!(question.uncovered)),
+            ("doubts", json!(question.doubts)),
+            ("credentials", json!(credentials.map(|list| &list.shared))),
+        ];
+        PageAnswer(Map::from_iter(keys.map(|(key, value)| (key.to_owned(), value))))
     }
 
     /// The failure, with only what the page gets of the part that was done. A question for a terminal is dropped.

@@ -111,12 +111,12 @@ pub(super) fn remove(page: &mut Input<'_>) -> Result<Work> {
 
 pub(super) fn restore(page: &mut Input<'_>) -> Result<Work> {
     let (images, stacks) = (page.images()?, page.get("stacks")?);
-    let is_album_guessed = page.get("is_album_guessed")?;
+    let album_choice = page.get("album_choice")?;
     let chosen = Chosen::in_trash(page.album_itself()?, images)?;
     Ok(chosen.change_by(|album, which| RestoreImages {
         album,
         which: which.with_stacks(stacks),
-        is_album_guessed,
+        album_choice,
     }))
 }
 

@@ -51,6 +51,10 @@ impl Command for AddUser {
 
     type Reply = Membership;
 
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        (self.role == Some(GivenRole::Curator)).then(|| GivenOriginals::InTrash(self.album.clone()))
+    }
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let new_role = self.role.map_or(Role::Contributor, Role::from);
         let needed_role = if new_role == Role::Curator { Role::Owner } else { Role::Curator };

@@ -45,6 +45,10 @@ impl Command for InviteLink {
 
     type Reply = MadeLink;
 
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        (self.role == Role::Curator.to_string()).then(|| GivenOriginals::InTrash(self.album.clone()))
+    }
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let Self { album, role, uses } = self;
         let role = Role::try_from(role).ok().filter(|role| (Role::Viewer..=Role::Curator).contains(role));

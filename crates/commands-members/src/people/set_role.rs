@@ -22,6 +22,10 @@ impl Command for SetRole {
 
     type Reply = Membership;
 
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        (self.role == GivenRole::Curator).then(|| GivenOriginals::InTrash(self.album.clone()))
+    }
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         change_role(node, self.album, self.user, self.role.into()).await
     }

@@ -201,6 +201,10 @@ impl Command for MakeGuestLink {
 
     type Reply = GuestLinkEntry;
 
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        self.originals.then(|| GivenOriginals::ByNewLink(self.album.clone()))
+    }
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let MakeGuestLink { album, seconds, bytes, originals, names, chosen, comment, label, no_lan } = self;
         if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {

@@ -209,6 +209,10 @@ impl Command for ChangeLink {
         self.dry_run
     }
 
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        (self.originals == Some(true) && !self.dry_run).then(|| GivenOriginals::ByLink(self.id.clone()))
+    }
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let changing = CHANGING.lock().await;
         let (files, mut before) = LinkFiles::find_live(node, &self.id).await?;

@@ -145,6 +145,10 @@ impl Command for Publish {
         self.password = Some(password);
     }
 
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        self.originals.then(|| GivenOriginals::ByNewLink(self.album.clone()))
+    }
+
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let answers = self.answers.clone();
         let waits = self.waits;

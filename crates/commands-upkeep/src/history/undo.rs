@@ -16,7 +16,7 @@ use node::stacks::{self, Stacks};
 use crate::history::last_change::first_by_person;
 use crate::history::undo_change::{undo_whole_change, undos_of_change};
 use crate::purge::call_back::require_right_and_time;
-use commands_core::admission::{Way, admit_edit};
+use commands_core::admission::{AlbumChoice, Way, admit_edit};
 use commands_core::changes::effects::{Effect, LogEntry, effects_text};
 use commands_core::changes::history_reader::HistoryReader;
 use commands_core::changes::overruled::later_work::TouchedWork;
@@ -265,7 +265,7 @@ pub fn outcome_text(report: &UndoReport) -> String {
 impl Undo {
     async fn admitted_edit(self, node: &Handle) -> Result<(Prepared, PlannedEdit)> {
         let (prepared, edit) = plan_edit(node, Origin::Person, move |node| self.prepare(node)).await?;
-        Ok((prepared, admit_edit(node, &Way::Unchanged { is_album_guessed: false }, edit).await?))
+        Ok((prepared, admit_edit(node, &Way::Unchanged(AlbumChoice::User), edit).await?))
     }
 
     /// Fails with the gate's question about any part of the command's change, if it has one, and changes nothing.

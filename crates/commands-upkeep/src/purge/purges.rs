@@ -10,7 +10,7 @@ use super::call_back;
 use super::restore::RestoredImages;
 use commands_albums::albums::succession_notes::{of_purges_behind, of_purges_out_of_reach};
 use commands_albums::albums::succession_texts::SuccessionNote;
-use commands_core::admission::{Way, admit_edit};
+use commands_core::admission::{AlbumChoice, Way, admit_edit};
 use commands_core::arguments::period;
 use commands_core::changes::effects::RemovedEntry;
 use commands_core::changes::without_copy;
@@ -182,7 +182,7 @@ impl Command for CallBack {
             call_back::plan(node, album, &purges)
         };
         let (returning, edit) = plan_edit(node, Origin::Person, plan).await?;
-        let edit = admit_edit(node, &Way::Unchanged { is_album_guessed: false }, edit).await?;
+        let edit = admit_edit(node, &Way::Unchanged(AlbumChoice::User), edit).await?;
         let (album, mut restored, _) = returning.write(node, edit).await?;
         without_copy::ask_members(node, album, &mut restored.restored).await?;
         Ok(restored)

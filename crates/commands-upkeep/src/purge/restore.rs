@@ -10,7 +10,7 @@ use node::stacks::{Reach, Stacks};
 use serde_json::json;
 
 use crate::purge::call_back;
-use commands_core::admission::{Way, admit_edit};
+use commands_core::admission::{AlbumChoice, Way, admit_edit};
 use commands_core::changes::removers::is_inherited_removal;
 use commands_core::changes::without_copy::{WithoutCopy, ask_members};
 use commands_core::command::asking::only_question;
@@ -32,7 +32,7 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 /// restored or none. During the purge delay, giving the name of a purged image cancels its purge.
 ///
 /// If others see the album, you are asked about a photo that has a box in another album, that tells its location although
-/// strip_gps is on, or, with --all-albums, that another command has removed from another album.
+/// strip_gps is on, or, with --all-albums, that another album still has, or has lost by another command.
 ///
 /// Restoring a photo also restores the RAW file, the Live Photo video and the versions that were removed with it.
 #[derive(Debug, Args)]
@@ -61,7 +61,8 @@ impl Typed for Arguments {
             .refuse_if_empty("\0/restore sunset.jpg")?;
         let which = which.with_stacks(self.stacks.are_taken());
         Ok(DoorTask::Ask(
-            RestoreImages { album: self.albums.label(context), which, is_album_guessed: false }.into(),
+            RestoreImages { album: self.albums.label(context), which, album_choice: AlbumChoice::User }
+                .into(),
         ))
     }
 }
@@ -70,8 +71,7 @@ impl Typed for Arguments {
 pub struct RestoreImages {
     pub album: Option<String>,
     pub which: ImageChoice,
-    /// Whether the user has named only the photos, and the program has chosen among their albums.
-    pub is_album_guessed: bool,
+    pub album_choice: AlbumChoice,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -152,7 +152,7 @@ impl Returning {
 
 impl RestoreImages {
     async fn admitted_edit(self, node: &Handle) -> Result<(Returning, PlannedEdit)> {
-        let way = Way::Unchanged { is_album_guessed: self.is_album_guessed };
+        let way = Way::Unchanged(self.album_choice);
         let (returning, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
         Ok((returning, admit_edit(node, &way, edit).await?))
     }

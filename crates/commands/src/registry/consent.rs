@@ -1,16 +1,19 @@
 //! Refuses a request that reveals something (`Command::REVEALS`), unless it carries the consent to just that. The refusal has the
 //! question, with the request to send after a yes. The same goes for a selection that may be mistyped.
 
+use node::ProgressSender;
 use node::run::{Handle, Node, Snapshot};
 
+use commands_core::admission::{require_yes_to_places, require_yes_to_trash};
 use commands_core::command::{Consent, Otherwise, Question, Request, Result};
 use commands_core::edits::EditGuard;
 use commands_core::entrances::worth_asking::uncovered_by_request;
 use commands_core::outsiders::uncovering::require_consent;
-use commands_core::reveals::Revealed;
+use commands_core::reveals::{GivenOriginals, Revealed};
 use commands_members::people::add_user::AddUser;
 use commands_members::vaults::credentials::CredentialList;
 use commands_sharing::phones::feeders::{FedAlbum, PhoneWarning};
+use commands_sharing::published::album_of_link;
 
 /// Returns the check that has to hold again when the command plans its edit, since a cut may arrive until then.
 pub(super) async fn require_for_uncovering(request: &Request, node: &Handle) -> Result<Option<EditGuard>> {
@@ -54,6 +57,28 @@ pub(super) async fn require_for_credentials(request: &Request, node: &Handle) ->
     confirmed.agreed.credentials = needed;
     let otherwise = Otherwise::Stop("nobody was let in".to_owned());
     Err(Question::about(list, "Let them in?", confirmed, otherwise).into())
+}
+
+/// Members get an album's originals, and so does a link that grants them. A curator also gets those in the trash.
+pub(super) async fn require_for_originals(
+    request: &Request,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<()> {
+    if let Some(album) = request.album_for_new_members() {
+        require_yes_to_places(node, album, progress_sender).await?;
+    }
+
+    match request.given_originals() {
+        Some(GivenOriginals::ByNewLink(album)) => require_yes_to_places(node, album, progress_sender).await,
+        Some(GivenOriginals::ByLink(id)) => match album_of_link(node, &id).await {
+            Ok(album) => require_yes_to_places(node, Some(album), progress_sender).await,
+            // The command itself reports a wrong id.
+            Err(_) => Ok(()),
+        },
+        Some(GivenOriginals::InTrash(album)) => require_yes_to_trash(node, album).await,
+        None => Ok(()),
+    }
 }
 
 /// Whoever sees an album also sees all that its phones send later. Returns the album for whose phones the user has agreed.

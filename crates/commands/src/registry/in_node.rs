@@ -16,7 +16,6 @@ use serde::Deserialize;
 use super::{consent, typed_extension};
 use crate::api::{AddImage, FindWatchedAlbum};
 use commands_albums::albums::heir_warning::WarningsBefore;
-use commands_core::admission::require_yes_to_places;
 use commands_core::command::asking::on_behalf_of;
 use commands_core::command::{PartlyDone as _, Reply, Request, Result, SentRequest};
 use commands_core::control::{FollowMessages, Watch, lines};
@@ -169,9 +168,8 @@ async fn check_and_run(
     consent::require_for_doubts(&request, &match_doubts)?;
     Box::pin(consent::require_for_credentials(&request, node)).await?;
     let fed_album = Box::pin(consent::require_for_sharing(&request, node)).await?;
-    if let Some(album) = request.album_for_new_members() {
-        on_behalf_of(request.clone(), Box::pin(require_yes_to_places(node, album, progress_sender))).await?;
-    }
+    on_behalf_of(request.clone(), Box::pin(consent::require_for_originals(&request, node, progress_sender)))
+        .await?;
     let guard = Box::pin(consent::require_for_uncovering(&request, node)).await?;
 
     // 3. Note what the warnings will be compared with.

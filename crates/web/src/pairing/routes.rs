@@ -136,7 +136,7 @@ async fn make_guest_link(
     request.agreed = agreed;
     let answer = node.ask_any(request).await.and_then(Reply::take::<GuestLinkEntry>);
     Ok(match answer.as_ref().err().and_then(Question::<SentRequest>::of) {
-        Some(question) => json_response(Ok(PageAnswer::question(&question.confirmed.agreed, &[]))),
+        Some(question) => json_response(Ok(PageAnswer::question(&question.confirmed.agreed, question))),
         None => json_response(answer),
     })
 }

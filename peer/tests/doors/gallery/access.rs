@@ -61,6 +61,7 @@ phone   api/guest-links
 phone   api/guest-links/make {"seconds":60,"add":false,"originals":false}
 phone   api/guest-links/end {"id":"none"}
 desktop api/computer/words-kept {}
+desktop before-letting-in
 desktop api/computer/service
 desktop api/computer/service {"on":false}
 desktop api/computer/folders {"folder":"none"}

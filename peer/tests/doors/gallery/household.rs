@@ -80,7 +80,7 @@ fn a_persons_phone_is_paired_once_and_has_no_power_over_the_computer() {
     std::fs::write(world.path(".config/calotype/config.toml"), "watch_folder = \"inbox\"\n").unwrap();
     std::fs::create_dir(world.path("inbox")).unwrap();
     let up = alice.up(&[]);
-    let first_code = alice.json(&["household", "add", "mia", "--album", "trip"]);
+    let first_code = alice.json(&["household", "add", "mia", "--album", "trip", "--yes"]);
     assert!(
         home_of(&world, "mia")
             .ok(&["config", "show"])

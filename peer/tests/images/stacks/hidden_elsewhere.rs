@@ -141,6 +141,7 @@ fn a_crop_that_is_worth_no_question_does_not_stand_in_for_the_box_of_another_alb
     let home = album(&world);
     hide_in_family(&home);
     run(&home, "create-album club");
+    run(&home, "guest-link --album club");
     run(&home, "filter a.bmp crop:0,0,3,2 --show --album trip");
 
     refuses(&home, "set-top a.bmp --album trip", "in the album family");

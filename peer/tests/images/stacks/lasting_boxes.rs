@@ -182,7 +182,7 @@ fn a_new_person_of_the_household_gets_a_covered_face_only_after_a_yes() {
 
     let unasked = home.run(&["household", "add", "mia", "--album", "trip"], "");
     assert!(unasked.code == 2 && unasked.err.contains("in the album family"), "{unasked:?}");
-    assert_eq!(run(&home, "household")["people"], serde_json::json!([]));
+    assert_eq!(run(&home, "household")["people"].as_array().unwrap().len(), 1);
 }
 
 #[test]

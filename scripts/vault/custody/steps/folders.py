@@ -35,9 +35,19 @@ def wait_until_added(world: World, home: Home, album: Album, photo: Photo) -> No
         entries = check_albums(world, home, "ordinary use") if photo in world.stored_in(home) else set()
         return {each for each, listed in entries if listed is photo}
 
+    def has_come_or_is_let_in() -> bool:
+        if try_for(NOTICING_SECONDS, albums_with_it):
+            return True
+
+        # Somebody may have come to see the album without the person's yes.
+        for folder in world.ask(home, "connections").get("watched_folders", []):
+            if folder["is_held"]:
+                world.ask(home, "connections", "--agree", folder["id"], "--yes")
+        return False
+
     if not must_take_photos(home, album):
         try_for(NOTICING_SECONDS, albums_with_it)
-    elif not comes_true(albums_with_it):
+    elif not comes_true(has_come_or_is_let_in):
         world.complain("a watched folder does not add a photo", photo.name)
 
     if (album, photo) in home.entries:
@@ -71,7 +81,7 @@ def set_watch_folder(world: World) -> None:
     for photo in folders.own_photos:
         photo.choose(album)
     world.do(home, "enter-album", album.name)
-    world.do(home, "config", "set", "watch_folder", folders.pictures, *flags)
+    world.do(home, "config", "set", "watch_folder", folders.pictures, "--yes", *flags)
     home.computer.watches_for = album
 
     world.switch_off(home.computer)
@@ -114,7 +124,7 @@ def watch_by_command(world: World) -> None:
     world.switch_on(home.computer)
     world.do(home, "enter-album", album.name)
 
-    watcher = world.start(home, "watch-folder", folder, *world.pick([[], ["--album", album.name]]))
+    watcher = world.start(home, "watch-folder", folder, "--yes", *world.pick([[], ["--album", album.name]]))
     try:
         for next_album in home.albums[::-1]:
             photo = drop_photo(world, home, album, folder)

@@ -15,7 +15,7 @@ use super::{AddedImages, KnownImage, again};
 use crate::images::adding::{
     AddOutcome, IfKnown, check_image_name, entries_of, require_right_to_add, start_adding_images,
 };
-use commands_core::admission::{Way, admit};
+use commands_core::admission::{AlbumChoice, Way, admit};
 use commands_core::arrivals::{Admitted, Arrival};
 use commands_core::prelude::*;
 
@@ -106,7 +106,7 @@ async fn admit_entries(node: &Handle, id: AlbumId, entries: &[AddClassic]) -> Re
         arrivals
     };
     let arrivals = blocking(mark_own_files).await;
-    Ok(admit(node, id, &Way::Unchanged { is_album_guessed: false }, arrivals).await?.admitted)
+    Ok(admit(node, id, &Way::Unchanged(AlbumChoice::User), arrivals).await?.admitted)
 }
 
 /// Starts the edit for one entry. If the album has it under this name, it gets a new dot.

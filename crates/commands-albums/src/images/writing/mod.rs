@@ -400,10 +400,14 @@ impl ExportReport {
     pub(crate) fn into_reply(mut self, missing_hint: &str) -> Result<ExportReport> {
         let refused = std::mem::take(&mut self.refused);
         let result = self.unless_incomplete(missing_hint);
-        let Some((_, first)) = refused.first() else { return result };
+        let Some((first_name, first)) = refused.first() else { return result };
 
         let names: Vec<String> = refused.iter().map(|(name, _)| name.clone()).collect();
-        let message = format!("not written: {} ({})", human::list_names(&names, 20), first.message);
+        let why = match refused.iter().all(|(_, failure)| failure.message == first.message) {
+            true => first.message.clone(),
+            false => format!("for different reasons; {first_name}: {}", first.message),
+        };
+        let message = format!("not written: {} ({why})", human::list_names(&names, 20));
         Err(match result {
             Ok(reply) => Failure::new(Code::Partial, message, first.hint.clone()).with_reply(reply),
             Err(failure) => Failure { message: format!("{}; {message}", failure.message), ..failure },

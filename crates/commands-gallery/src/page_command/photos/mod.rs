@@ -85,16 +85,24 @@ impl PhotoChange {
             require_consent(&runner.with_consent(request.clone()), uncovered.concat())?;
         }
 
+        let mut admitting = runner.agreed.admitting.clone();
         for request in parts.iter().filter_map(Part::request) {
             if let Some(restore) = request.get::<RestoreImages>().cloned() {
                 on_behalf_of(runner.with_consent(request.clone()), restore.ask_first(runner.node)).await?;
+
+                // A later part must not take what an earlier one has restored for a reason to ask.
+                admitting = vec![Consent::All];
             }
         }
 
         let node = if parts.len() > 1 { runner.node.for_one_change() } else { runner.node.clone() };
         let (mut first_failure, mut prepared) = (None, Vec::new());
         for (Part { album, photos, work, purpose }, uncovered) in parts.into_iter().zip(uncovered) {
-            let agreed = Agreed { uncovering: Consent::to(&uncovered), ..runner.agreed.clone() };
+            let agreed = Agreed {
+                uncovering: Consent::to(&uncovered),
+                admitting: admitting.clone(),
+                ..runner.agreed.clone()
+            };
             let runner = Runner { node: &node, agreed, ..*runner };
             let result = match work {
                 Work::Change(change) => Box::pin(change.run(&runner)).await,

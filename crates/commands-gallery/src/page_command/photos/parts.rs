@@ -13,6 +13,7 @@ use crate::web::page_entries::entries_with_hashes;
 use crate::web::whole_trash::removal_ids;
 use commands_albums::images::remove_image::may_remove;
 use commands_albums::notes::in_sight::InSight;
+use commands_core::admission::AlbumChoice;
 use commands_core::common::transfers::has_other_members;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{library, library_with, own_entry};
@@ -271,7 +272,9 @@ impl Wish<'_> {
                 let unasked = if has_other_members(self.node, album) { "own" } else { "none" };
                 set("comments", json!(if self.takes_all_comments { "all" } else { unasked }));
             }
-            "restore" => set("is_album_guessed", json!(self.list.len() > 1)),
+            "restore" if self.list.len() > 1 && !self.fields.0.contains_key("album_choice") => {
+                set("album_choice", json!(AlbumChoice::Shown))
+            }
             "purge" => {
                 set("consent", json!(self.listed.get(&album.id().hex()).cloned().map(Consent::Listed)))
             }

@@ -11,6 +11,7 @@ use super::ChangedPhotos;
 use super::parts::page_image;
 use crate::page_command::{CarryOut, PageCommand, PageFields, PageSender, Runner};
 use crate::web::whole_trash::WholeTrash;
+use commands_core::admission::AlbumChoice;
 use commands_core::command::Agreed;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{ALL_ALBUMS, ForPhotos, Meant, Shelf, Shelved};
@@ -93,6 +94,7 @@ impl InAllAlbums {
         let found = if command == "restore" {
             let (found, removals) = find_removed_photos(shelf, &which)?;
             fields.0.insert("removals".to_owned(), removals);
+            fields.0.insert("album_choice".to_owned(), json!(AlbumChoice::Guessed));
             found
         } else {
             find_photos(shelf, &which)?

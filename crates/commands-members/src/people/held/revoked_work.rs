@@ -9,6 +9,7 @@ use crdt::revoked_work::{RepeatedRole, RevokedWork};
 use node::access::shut_out::Subject;
 
 use crate::people::membership::RoleChange;
+use commands_core::admission::{Way, admit_edit};
 use commands_core::prelude::*;
 
 /// What has been repeated.
@@ -59,7 +60,7 @@ pub async fn repeat(node: &Handle, id: AlbumId, work: RevokedWork) -> Result<Rep
         Ok((added, id, Wish::draft(facts, Vec::new())))
     };
     let (added, edit) = plan_edit(node, Origin::Person, plan_additions).await?;
-    edit.write(node).await?;
+    admit_edit(node, &Way::Within, edit).await?.write(node).await?;
 
     let plan_removals = move |node: &Snapshot| {
         let album = album_here(node, id)?;

@@ -144,6 +144,10 @@ impl Command for Invite {
         self.album.as_deref()
     }
 
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        (self.role == Role::Curator.to_string()).then(|| GivenOriginals::InTrash(self.album.clone()))
+    }
+
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
         let role = Role::try_from(self.role)
             .map_err(|error| Failure::new(Code::Usage, error, "viewer, contributor or curator"))?;

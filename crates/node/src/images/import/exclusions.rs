@@ -83,7 +83,10 @@ pub fn exclusion_doubts(patterns: &[String], named: &[PathBuf]) -> Vec<String> {
         }
         for pattern in unused.iter_mut().filter(|pattern| pattern.near_name.is_none()) {
             let mut names = all.searched_names(path).map(OsStr::to_string_lossy);
-            pattern.near_name = names.find(|name| nearly_matches(pattern.typed, name)).map(String::from);
+            // Other programs take a list of patterns in one word.
+            let meant = || std::iter::once(pattern.typed).chain(pattern.typed.split([',', ';', '|']));
+            let near_name = names.find(|name| meant().any(|meant| nearly_matches(meant, name)));
+            pattern.near_name = near_name.map(String::from);
         }
     };
 

@@ -26,6 +26,8 @@ use metadata::limits::{JSON_BYTES_MAX, XMP_BYTES_MAX};
 use metadata::{Unreadable, Words};
 use parking_lot::Mutex;
 
+use crate::images::import::{LIBRARY_WARNING, library_around};
+
 pub use album_words::album_words;
 use apple_lists::AppleLists;
 pub use apple_lists::lacks_apple_list;
@@ -197,8 +199,10 @@ impl WordsReader {
         let folder = origin.parent()?;
 
         self.libraries.get_or(folder, || {
-            let library = crate::images::import::library_around(folder)?;
-            self.note_unreadable(library, crate::images::import::LIBRARY_WARNING);
+            // The user may have named a link that leads into a library.
+            let target = (!self.folders.are_sent()).then(|| folder.canonicalize().ok()).flatten();
+            let library = library_around(folder).or_else(|| library_around(target.as_ref()?))?;
+            self.note_unreadable(library, LIBRARY_WARNING);
             Some(library.to_owned())
         })
     }
