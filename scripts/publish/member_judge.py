@@ -160,6 +160,8 @@ class Play:
         self.secrets: dict[str, Clause] = {}
         self.ids: dict[str, str] = {}
         self.bobs_albums: list[str] = []
+        # The names of the photos that the link of `linked` leaves out.
+        self.withheld: set[str] = set()
 
         self.alice, self.bob, self.carol = members = [Machine(world, name) for name in ("alice", "bob", "carol")]
         for member in members:
@@ -551,10 +553,12 @@ class Play:
         wait_until(f"Bob's files of {album}", lambda: {image["hash"] for image in images} <= self.stored_files().keys())
         files = self.stored_files()
 
-        # A link gives only the picture that the album shows of each photo.
+        # A link gives only the picture that the album shows of each photo, and withholds one that has a box elsewhere.
         stacks = [image.get("stack") or {"top": image["hash"]} for image in images]
         shown = {stack["top"]: stack["shows"]["hash"] for stack in stacks if "shows" in stack}
         seen = {image["hash"] for image in images} if album != LINKED else {shown.get(stack["top"], stack["top"]) for stack in stacks}
+        if album == LINKED:
+            seen -= {image["hash"] for image in images if image["name"] in self.withheld}
 
         found = set()
         for image in images:
@@ -617,6 +621,9 @@ class Play:
         self.story.append("bob joins the other albums")
         self.bob("join", self.code)
         self.bobs_albums.append(INVITED)
+        self.withheld = {photo["name"] for photo in self.do("guest-link", "--album", LINKED).get("withheld", [])}
+        if self.withheld and self.attempt(LINKED, "add-user", "bob", "--album", LINKED, says_yes=False):
+            self.note_error(Clause.BOX, f"Bob gets {sorted(self.withheld)} of {LINKED} unasked")
         self.do("add-user", "bob", "--album", LINKED, "--yes")
         self.let_bob_enter(LINKED)
         for album in self.bobs_albums:
