@@ -41,6 +41,9 @@ pub fn system_client() -> Http {
     Connector::new(&Proxy::own()).system_client()
 }
 
+/// It does not repeat the value, which may have a password.
+const UNREADABLE_PROXY: &str = "HTTPS_PROXY cannot be read: write http://USER:PASSWORD@HOST:PORT, with signs such as \\ and # as %5C and %23";
+
 /// Which servers a connector accepts.
 #[derive(Clone, PartialEq)]
 pub(crate) enum Trusted {
@@ -66,6 +69,14 @@ impl Proxy {
         };
         Proxy { url: read("HTTPS_PROXY"), except: read("NO_PROXY") }
     }
+
+    /// Whether the login ends where the user means it to. A bare `#`, `/`, `?` or `@` in a password ends it early. The rest would then
+    /// be taken for the proxy's address, and be shown in errors.
+    fn has_whole_login(&self) -> bool {
+        let url = self.url.trim();
+        let after_scheme = url.split_once("://").map_or(url, |(_, rest)| rest);
+        after_scheme.rsplit_once('@').is_none_or(|(login, _)| !login.contains(['#', '/', '?', '@']))
+    }
 }
 
 impl fmt::Debug for Proxy {
@@ -78,6 +89,8 @@ impl fmt::Debug for Proxy {
 #[derive(Clone, Debug)]
 pub struct Connector {
     proxies: Arc<Matcher>,
+    /// If not, the requests that would go through the proxy fail. The others go on.
+    is_proxy_readable: bool,
     public_only: bool,
 }
 
@@ -85,9 +98,15 @@ impl Connector {
     /// One that connects to any host.
     pub fn new(proxy: &Proxy) -> Connector {
         let except = format!("localhost,127.0.0.0/8,::1,{}", proxy.except);
+        let matcher_for =
+            |url: &str| Matcher::builder().https(url).no(except.trim_end_matches(',')).build_strict();
+
+        let readable = matcher_for(proxy.url.trim()).ok().filter(|_| proxy.has_whole_login());
+        let is_proxy_readable = readable.is_some();
+        // This address is never dialled. It only tells which requests are meant for the proxy.
         let proxies =
-            Matcher::builder().https(proxy.url.trim()).no(except.trim_end_matches(',')).build_lossy();
-        Connector { proxies: Arc::new(proxies), public_only: false }
+            readable.unwrap_or_else(|| matcher_for("http://proxy.invalid").expect("this address is valid"));
+        Connector { proxies: Arc::new(proxies), is_proxy_readable, public_only: false }
     }
 
     /// Whether to refuse host names that stand only for private addresses. A proxy resolves names itself, unchecked.
@@ -138,8 +157,14 @@ impl Service<Uri> for Connector {
         tcp.set_connect_timeout(Some(CONNECT_TIMEOUT));
         tcp.set_nodelay(true);
         tcp.enforce_http(false);
+        let is_proxy_readable = self.is_proxy_readable;
+
         Box::pin(async move {
             let Some(proxy) = proxy else { return Ok(tcp.call(server).await?) };
+            if !is_proxy_readable {
+                return Err(UNREADABLE_PROXY.into());
+            }
+
             let failure = |why: &str| format!("the proxy {} of HTTPS_PROXY: {why}", proxy.uri()).into();
             if proxy.uri().scheme_str() != Some("http") {
                 return Err(failure("only proxies with http:// can be used"));

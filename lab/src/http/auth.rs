@@ -86,13 +86,13 @@ fn no_token() -> Error {
     )
 }
 
-/// `headers::Cookie` would lose all that follows a stray quote in another server's cookie.
+/// `headers::Cookie` would lose all that follows a stray quote in another server's cookie, and `HeaderValue::to_str` a whole line for
+/// one letter beyond ASCII.
 pub(crate) fn token_in_cookie(headers: &HeaderMap) -> Option<&str> {
-    let lines = headers.get_all(axum::http::header::COOKIE).iter().filter_map(|line| line.to_str().ok());
+    let lines = headers.get_all(axum::http::header::COOKIE).iter();
+    let mut pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
 
-    lines
-        .flat_map(|line| line.split(';'))
-        .find_map(|pair| pair.trim().strip_prefix(COOKIE)?.strip_prefix('='))
+    pairs.find_map(|pair| str::from_utf8(pair).ok()?.trim().strip_prefix(COOKIE)?.strip_prefix('='))
 }
 
 /// The token in the Authorization header.
@@ -139,6 +139,14 @@ fn is_local(extensions: &Extensions, headers: &HeaderMap) -> bool {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_foreign_cookie_with_an_accent_does_not_hide_the_token() {
+        let line = header::HeaderValue::from_bytes(format!("name=Jürgen; {COOKIE}=abc").as_bytes()).unwrap();
+        let headers = HeaderMap::from_iter([(header::COOKIE, line)]);
+
+        assert_eq!(token_in_cookie(&headers), Some("abc"));
+    }
 
     #[test]
     fn this_machine_is_known_by_each_of_its_addresses() {

@@ -117,24 +117,59 @@ async fn keep_asking_gpus(gpus: watch::Sender<Vec<Gpu>>) {
 /// Asks `nvidia-smi`, which comes with NVIDIA's driver. Other graphics processors are not listed.
 async fn ask_gpus() -> Vec<Gpu> {
     let query = tokio::process::Command::new("nvidia-smi")
-        .args(["--query-gpu=name,utilization.gpu", "--format=csv,noheader,nounits"])
+        .args(["--query-gpu=uuid,name,utilization.gpu", "--format=csv,noheader,nounits"])
         .kill_on_drop(true)
         .output();
     let output = match query.await {
         Ok(output) if output.status.success() => output,
         _ => return Vec::new(),
     };
-    let text = String::from_utf8_lossy(&output.stdout);
-    let parse_gpu = |line: &str| {
-        let (name, busy) = line.rsplit_once(',')?;
-        Some(Gpu { name: name.trim().to_owned(), busy: busy.trim().parse().unwrap_or(0) })
+    let visible = std::env::var("CUDA_VISIBLE_DEVICES").ok();
+    usable_gpus(&String::from_utf8_lossy(&output.stdout), visible.as_deref())
+}
+
+/// `nvidia-smi` lists all cards of the computer. `visible` is the value of `CUDA_VISIBLE_DEVICES`, by which people give each worker its own.
+fn usable_gpus(listing: &str, visible: Option<&str>) -> Vec<Gpu> {
+    let parse_card = |line| {
+        let (uuid, rest) = str::split_once(line, ',')?;
+        let (name, busy) = rest.rsplit_once(',')?;
+        Some((uuid, Gpu { name: name.trim().to_owned(), busy: busy.trim().parse().unwrap_or(0) }))
     };
-    text.lines().filter_map(parse_gpu).collect()
+    let cards: Vec<(&str, Gpu)> = listing.lines().filter_map(parse_card).collect();
+
+    // The listing does not tell on which card a partition (MIG) is.
+    let Some(visible) = visible.filter(|visible| !visible.starts_with("MIG-")) else {
+        return cards.into_iter().map(|(_, gpu)| gpu).collect();
+    };
+
+    // A card is named by its index, or by the beginning of its UUID. CUDA ignores all that follows a name which fits none.
+    let card_named = |name: &str| match name.parse::<usize>() {
+        Ok(index) => cards.get(index),
+        Err(_) => cards.iter().find(|(uuid, _)| name.starts_with("GPU-") && uuid.starts_with(name)),
+    };
+    visible.split(',').map_while(|name| card_named(name.trim())).map(|(_, gpu)| gpu.clone()).collect()
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_worker_reports_only_the_cards_that_it_may_use() {
+        let listing = "GPU-8932f937-d72c, idle, 0\nGPU-1b2c3d4e-5f60, busy, 97\n";
+
+        for (visible, names) in [
+            (None, "idle busy"),
+            (Some("1"), "busy"),
+            (Some("GPU-8932"), "idle"),
+            (Some("1,-1,0"), "busy"),
+            (Some(""), ""),
+            (Some("MIG-41b3359c"), "idle busy"),
+        ] {
+            let found: Vec<String> = usable_gpus(listing, visible).into_iter().map(|gpu| gpu.name).collect();
+            assert_eq!(found.join(" "), names, "{visible:?}");
+        }
+    }
 
     #[test]
     fn a_machine_of_unknown_memory_can_work_on_any_picture() {

@@ -100,7 +100,7 @@ async fn a_worker_works_while_nvidia_smi_hangs_and_then_gets_the_tag_gpu() {
     let service = Service::start(0, &[]);
     let ann = service.login("ann").await;
     let program = service.path().join("nvidia-smi");
-    let script = format!("#!/bin/sh\n{}\necho 'A card, 7'\n", wait_for_go(service.path()));
+    let script = format!("#!/bin/sh\n{}\necho 'GPU-1, A card, 7'\n", wait_for_go(service.path()));
     std::fs::write(&program, script).unwrap();
     std::fs::set_permissions(&program, Permissions::from_mode(0o755)).unwrap();
 

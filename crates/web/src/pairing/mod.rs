@@ -227,10 +227,11 @@ fn new_link_advice(guard: &Guard) -> &'static [&'static str] {
 }
 
 /// The values of a request's cookies of this name. Other servers of this computer set cookies too, with any text.
-/// `headers::Cookie` would lose all that follows a stray quote.
+/// `headers::Cookie` would lose all that follows a stray quote, and `HeaderValue::to_str` a whole line for one letter beyond ASCII.
 pub(crate) fn cookies_named<'a>(headers: &'a HeaderMap, name: &'a str) -> impl Iterator<Item = &'a str> {
-    let lines = headers.get_all(axum::http::header::COOKIE).iter().filter_map(|line| line.to_str().ok());
-    let cookies = lines.flat_map(|line| line.split(';')).filter_map(|pair| pair.trim().split_once('='));
+    let lines = headers.get_all(axum::http::header::COOKIE).iter();
+    let pairs = lines.flat_map(|line| line.as_bytes().split(|byte| *byte == b';'));
+    let cookies = pairs.filter_map(|pair| str::from_utf8(pair).ok()?.trim().split_once('='));
 
     cookies.filter(move |(key, _)| *key == name).map(|(_, value)| value)
 }
@@ -240,8 +241,9 @@ mod tests {
     use super::*;
 
     #[test]
-    fn a_foreign_cookie_with_a_stray_quote_hides_no_other() {
-        let line = r#"size=5"; own=a; other=b; own=c"#.parse().unwrap();
+    fn a_foreign_cookie_with_a_stray_quote_or_an_accent_hides_no_other() {
+        let line = b"size=5\"; own=a; name=J\xc3\xbcrgen; old=J\xfcrgen; own=c";
+        let line = axum::http::HeaderValue::from_bytes(line).unwrap();
         let headers = HeaderMap::from_iter([(axum::http::header::COOKIE, line)]);
 
         assert_eq!(Vec::from_iter(cookies_named(&headers, "own")), ["a", "c"]);
