@@ -1,8 +1,9 @@
 // A face is hidden and uncovered while pages are open. No page is loaded again, and the pixels of each view are looked at.
 import { execFileSync } from "node:child_process";
+import { readFileSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { expect, newFolder, test } from "./harness/index.js";
+import { expect, newFolder, test, varied } from "./harness/index.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
 
@@ -15,6 +16,7 @@ function makeKid() {
   const path = join(newFolder(), "kid.jpg");
   const picture = "color=gray:600x400,drawbox=240:140:120:120:magenta:t=fill,drawbox=520:0:80:400:cyan:t=fill";
   execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", picture, "-frames:v", "1", path]);
+  writeFileSync(path, varied(readFileSync(path)));
   const place = ["-GPSLatitude=41.9", "-GPSLatitudeRef=N", "-GPSLongitude=12.5", "-GPSLongitudeRef=E"];
   execFileSync("exiftool", ["-q", "-overwrite_original", ...place, path]);
   return path;

@@ -3,6 +3,7 @@
 import { Album } from "../harness/albums.js";
 import { expect, test } from "../harness/index.js";
 import { Member } from "../harness/members.js";
+import { beginOtherPictures, makePhotos } from "../harness/pictures.js";
 import { nextNumber } from "../harness/world.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
@@ -213,7 +214,13 @@ test("amid random corrections, boxes, hearts and copies, each album and Photos s
   test.setTimeout(test.info().timeout + STEPS * 30_000);
   const [ann, ben] = [await Member.named(`ann${nextNumber()}`), await Member.named(`ben${nextNumber()}`)];
   const members = { [ben.name]: "contributor" };
-  const camera = await Album.make(ann, { name: "Camera", photos: NAMES.map((name) => ({ name, taken: TAKEN, picture: 0 })) });
+  // Photos with the same pixels would share their boxes.
+  const files = [];
+  for (const name of NAMES) {
+    beginOtherPictures();
+    files.push(...(await makePhotos([{ name, taken: TAKEN, picture: 0 }])));
+  }
+  const camera = await Album.make(ann, { name: "Camera", photos: 0, files });
   const family = await Album.make(ann, { name: "Family", photos: 0, members });
   const club = await Album.make(ann, { name: "Club", photos: 0, members });
   await camera.run(ann, "copy-image", ...NAMES.slice(1), "--to", family.id);

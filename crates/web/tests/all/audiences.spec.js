@@ -165,6 +165,8 @@ test("adding from Photos warns of originals, takes the covered picture, and coun
   await expect.poll(() => info(club).then(({ stack }) => stack?.shows?.has_box, () => false)).toBe(true);
   await club.run(user, "undo");
 
+  // Nothing is asked while the album is private.
+  await club.run(user, "--no-lan", "guest-link");
   await open(user, `#/album/${camera.id}`);
   await tile(page, "a").click();
   await fromViewerMenu(page, "Add to an album");
@@ -304,7 +306,7 @@ test("an upload into a shared album leaves out what another album hides", async 
   await family.sync();
   const file = join(newFolder(), "a.jpg");
   await camera.run(user, "save", "a.jpg", file);
-  const club = await Album.make(user, { name: "Club", photos: 1, members: { bob: "viewer" } });
+  const club = await Album.make(user, { name: "Club", photos: [{ picture: 5 }], members: { bob: "viewer" } });
 
   await open(user, `#/album/${club.id}`);
   const [chooser] = await Promise.all([page.waitForEvent("filechooser"), press(page, "Add")]);
@@ -353,7 +355,7 @@ test("the trash asks before it returns a photo to a shared album in place of ano
   await expect(question).toContainText("a.jpg would return to a shared album, and not to Camera.");
   await shot(page, "audiences-restore-question");
   await question.getByRole("button", { name: "Cancel" }).click();
-  await expect(page.getByText("Nothing was shared.")).toBeVisible();
+  await expect(question).toBeHidden();
   expect(await family.hashes()).not.toHaveProperty(["a.jpg"]);
 
   await page.getByRole("checkbox", { name: /^a\.jpg/ }).check();

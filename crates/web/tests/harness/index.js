@@ -15,6 +15,7 @@ import { testInFirefox } from "./firefox.js";
 import { leaveOutIfLacking } from "./left_out.js";
 import { Member } from "./members.js";
 import { ConsoleErrors, pair, serveAssets } from "./pages.js";
+import { beginOtherPictures } from "./pictures.js";
 import { TerminalTalk } from "./terminal_talk.js";
 import { testInWebKit } from "./webkit/index.js";
 import { nextNumber } from "./world.js";
@@ -24,7 +25,7 @@ export { MARKUP } from "./albums.js";
 export { PASSWORD, PROGRAM, environment } from "./members.js";
 export { barOf, fromAlbumMenu, goByBar, goBySettings, goInAlbum, tabsOf } from "./navigation.js";
 export { checkAccessible, shot, swipe } from "./pages.js";
-export { makeFilm, makePhotos, newFolder } from "./pictures.js";
+export { makeFilm, makePhotos, newFolder, varied } from "./pictures.js";
 
 /* eslint no-empty-pattern: off -- Playwright reads from a fixture's first parameter which others it needs. */
 
@@ -36,6 +37,7 @@ const member = (name) => async ({}, use) => use(await Member.named(name));
 
 export const test = ({ firefox: testInFirefox, webkit: testInWebKit }[process.env.ENGINE] ?? base).extend({
   leftOut: [({ browserName }, use, info) => use(leaveOutIfLacking(browserName, info)), { auto: true }],
+  otherPictures: [({}, use) => use(beginOtherPictures()), { auto: true }],
 
   alice: member("alice"),
   bob: member("bob"),

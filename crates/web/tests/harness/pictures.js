@@ -70,6 +70,30 @@ function withXmp(jpeg, properties) {
   return Buffer.concat([Buffer.from([0xff, 0xd8, 0xff, 0xe1, length >> 8, length & 255]), xmp, jpeg.subarray(start)]);
 }
 
+/** How many entries of a JPEG's table of quantisation tell the tests apart. Each has one bit of the test's number. */
+const VARIED_ENTRIES = 14;
+let testNumber = 0;
+
+/** From now on the pictures have other pixels. A box belongs to its picture, and must not reach the next test. */
+export function beginOtherPictures() {
+  testNumber = nextNumber();
+}
+
+/**
+ * @param {Buffer} jpeg
+ * @returns {Buffer} a picture that looks the same, and has the pixels of this test
+ */
+export function varied(jpeg) {
+  const copy = Buffer.from(jpeg);
+  let segment = 2;
+  while (copy[segment + 1] !== 0xdb) segment += 2 + copy.readUInt16BE(segment + 2);
+
+  // The table's first entry, which decides the brightness, stays.
+  const secondEntry = segment + 6;
+  for (let bit = 0; bit < VARIED_ENTRIES; bit++) copy[secondEntry + bit] += (testNumber >> bit) & 1;
+  return copy;
+}
+
 /** @returns {string} a new, empty folder */
 export function newFolder() {
   const folder = inWorld("files", String(nextNumber()));
@@ -95,7 +119,7 @@ export async function makePhotos(wishes) {
     const usual = new Date(Date.UTC(2024, 6, 14, 10, index)).toISOString().slice(0, 19);
     const { name = `photo-${index + 1}.jpg`, taken = usual, picture = index } = wish;
     const properties = `exif:ImageUniqueID="${nextNumber()}"${taken ? ` exif:DateTimeOriginal="${taken}"` : ""}`;
-    writeFileSync(join(folder, name), withXmp(readFileSync(pictures[picture % pictures.length]), properties));
+    writeFileSync(join(folder, name), withXmp(varied(readFileSync(pictures[picture % pictures.length])), properties));
     return join(folder, name);
   });
 }
