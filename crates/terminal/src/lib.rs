@@ -8,6 +8,7 @@ pub mod clean;
 pub mod fold;
 pub mod human;
 mod nearest;
+pub mod order;
 mod paint;
 pub mod qr;
 pub mod table;

@@ -174,7 +174,10 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
         (album.id(), entry)
     }));
     let mut albums: Vec<_> = albums.into_values().collect();
-    albums.sort_by(|a, b| (&a.name, &a.owner, &a.album_id).cmp(&(&b.name, &b.owner, &b.album_id)));
+    albums.sort_by(|a, b| {
+        terminal::order::compare_names(&a.name, &b.name)
+            .then_with(|| (&a.owner, &a.album_id).cmp(&(&b.owner, &b.album_id)))
+    });
     albums
 }
 

@@ -78,7 +78,11 @@ impl Command for RenameImage {
         write_notes(node, album, Field::Name, move |node, album, plan| {
             let mut views = which.find_chosen(node, album)?;
             if which.select.sort.is_none() {
-                views.sort_by_cached_key(|view| (view.image.taken.is_none(), view.image.taken.clone()));
+                // Scans have no date, and the shell's `*` hands them over letter by letter.
+                views.sort_by(|one, other| match (&one.image.taken, &other.image.taken) {
+                    (None, None) => terminal::order::compare_names(&one.name, &other.name),
+                    (one, other) => (one.is_none(), one).cmp(&(other.is_none(), other)),
+                });
             }
             let (numbers, views) = number_pairs(node, album, &which.select, views);
             let count = numbers.iter().copied().max().unwrap_or(0);

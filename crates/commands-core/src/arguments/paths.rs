@@ -161,7 +161,7 @@ fn files_matching(path: &Path) -> Vec<PathBuf> {
         found = found.iter().flat_map(matches).collect();
     }
     found.retain(|path| path.symlink_metadata().is_ok());
-    found.sort();
+    found.sort_by(|one, other| terminal::order::compare_paths(one, other));
     found
 }
 

@@ -81,7 +81,7 @@ fn folders_in(folder: &Path) -> Result<Vec<PathBuf>> {
     let entries = fs::read_dir(folder).map_err(unread)?.flatten();
     let shown = entries.filter(|entry| !entry.file_name().as_encoded_bytes().starts_with(b"."));
     let mut folders: Vec<PathBuf> = shown.map(|entry| entry.path()).filter(|path| path.is_dir()).collect();
-    folders.sort_by_cached_key(|path| path.to_string_lossy().to_lowercase());
+    folders.sort_by(|one, other| terminal::order::compare_paths(one, other));
     Ok(folders)
 }
 

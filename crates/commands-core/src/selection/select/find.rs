@@ -6,6 +6,7 @@
 use std::cmp::Reverse;
 
 use crdt::{EntryRef, ImageView};
+use terminal::order::ByName;
 
 use super::page::views_of;
 use super::{SelectFlags, Sort};
@@ -120,10 +121,10 @@ impl SelectFlags {
         for (age, position) in by_age.iter().enumerate() {
             let view = &views[*position];
             let key = match sort {
-                Sort::Name => Some(SortKey::Text(view.name.to_lowercase(), &view.name)),
+                Sort::Name => Some(SortKey::Name(ByName(&view.name))),
                 Sort::Date => Some(SortKey::Rising(view.image.at)),
                 Sort::Size => Some(SortKey::Falling(Reverse((view.image.size, 0)))),
-                Sort::Taken => view.image.taken.as_deref().map(|taken| SortKey::Text(String::new(), taken)),
+                Sort::Taken => view.image.taken.as_deref().map(SortKey::Date),
                 Sort::Rating => {
                     let ratings = self.pool(node, album_of(*position)).sum_ratings(&view.image.hash);
                     // In millionths of a star, since floating-point numbers have no total order.
@@ -134,7 +135,7 @@ impl SelectFlags {
                     let name = member_names
                         .entry(view.added_by)
                         .or_insert_with(|| node.name_of(&view.added_by).to_lowercase());
-                    Some(SortKey::Text(name.clone(), ""))
+                    Some(SortKey::Member(name.clone()))
                 }
             };
             keyed.push((key, age));
@@ -175,6 +176,7 @@ fn positions_by_age(views: &[ImageView]) -> Vec<usize> {
 enum SortKey<'a> {
     Rising(u64),
     Falling(Reverse<(u64, u64)>),
-    /// The second text decides where the first ones are equal.
-    Text(String, &'a str),
+    Name(ByName<'a>),
+    Date(&'a str),
+    Member(String),
 }

@@ -1,10 +1,10 @@
 //! The everyday lists, made without a view of each image: by age, by rank or by name. They equal what [`SelectFlags::select_from`]
 //! gives for the same images.
 
-use std::cmp::Ordering;
 use std::collections::HashSet;
 
 use crdt::{EntryRef, ImageView, ShownNames};
+use terminal::order::compare_names;
 
 use super::SelectFlags;
 use super::find::SelectedImages;
@@ -64,7 +64,7 @@ fn first_by_name<'a>(
     count: usize,
 ) -> Vec<EntryRef<'a>> {
     let compare = |(name, age): &(&str, usize), (other, other_age): &(&str, usize)| {
-        let order = compare_lowercase(name, other).then_with(|| name.cmp(other));
+        let order = compare_names(name, other);
         if reverse { order.reverse() } else { order }.then(age.cmp(other_age))
     };
     // Whenever enough have gathered, the worse ones go. Most later entries then lose against `bound` at once.
@@ -80,11 +80,4 @@ fn first_by_name<'a>(
     }
     best.sort_unstable_by(compare);
     best.into_iter().map(|(_, age)| entries[age]).collect()
-}
-
-fn compare_lowercase(one: &str, other: &str) -> Ordering {
-    if !(one.is_ascii() && other.is_ascii()) {
-        return one.to_lowercase().cmp(&other.to_lowercase());
-    }
-    one.bytes().map(|byte| byte.to_ascii_lowercase()).cmp(other.bytes().map(|byte| byte.to_ascii_lowercase()))
 }

@@ -116,7 +116,7 @@ fn search_folder(
             return on_found(FoundPath::Failed(failed_file(folder, Code::NotFound, message, hint)));
         }
     };
-    paths.sort();
+    paths.sort_by(|one, other| terminal::order::compare_paths(one, other));
     for path in paths {
         let kind = path.metadata().ok().map(|metadata| metadata.file_type());
         match judge_entry(path, kind, &true_path, depth) {

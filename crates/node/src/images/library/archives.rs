@@ -143,7 +143,7 @@ impl Archives {
                 self.entries.push(entry);
             }
         }
-        self.entries[first..].sort_by(|one, other| one.path.cmp(&other.path));
+        self.entries[first..].sort_by(|one, other| terminal::order::compare_paths(&one.path, &other.path));
         self.zips.push((archive.to_owned(), Mutex::new(zip)));
         Ok(())
     }
