@@ -24,9 +24,11 @@ const PLAYED: [&[u8; 4]; 36] = [
 /// The id of a `uuid` box which says that the film is a sphere (Google's Spherical Video, version 1).
 const SPHERE_UUID: [u8; 16] = 0xffcc_8263_f855_4a93_8814_587a_0252_1fdd_u128.to_be_bytes();
 
-/// Notes that every film keeps, by their four letters or by the last word of their key: its date, and how fast it plays.
-const NEEDED_NOTES: [&[u8]; 6] =
-    [b"\xa9day", b"date", b"creationdate", b"utc_offset", b"fps", b"full-frame-rate-playback-intent"];
+/// Notes that every film keeps, by their four letters or by the last word of their key: how fast it plays.
+const NEEDED_NOTES: [&[u8]; 2] = [b"fps", b"full-frame-rate-playback-intent"];
+/// Notes with its date. The header has that too, in UTC.
+const DATE_NOTES: [&[u8]; 3] = [b"\xa9day", b"date", b"creationdate"];
+const ZONE_NOTE: &[u8] = b"utc_offset";
 /// Notes about the camera and the author, and what ties the film to the still of its Live Photo.
 const CAMERA_NOTES: [&[u8]; 18] = [
     b"\xa9mak", b"\xa9mod", b"\xa9swr", b"\xa9too", b"\xa9ART", b"cprt", b"\xa9cpy", b"make",
@@ -55,7 +57,7 @@ const BUDGET: Budget = Budget {
 /// Which notes a film keeps beside its pictures, its sound and its date.
 #[derive(Clone, Copy, Debug, PartialEq, Eq)]
 pub enum FilmNotes {
-    /// For people outside the album.
+    /// For people outside the album. It also loses its time zone, which tells roughly where it was taken.
     None,
     /// Its camera, author and copyright.
     Camera,
@@ -136,7 +138,7 @@ impl Sifter<'_, '_> {
                 kind if HOLDERS.contains(&kind) && depth < DEPTH_MAX => self.sift(part.body, depth + 1),
                 b"meta" => self.sift_notes(&part),
                 b"uuid" if is_sphere() => {}
-                kind if PLAYED.contains(&kind) || self.keeps_note(kind) => {}
+                kind if PLAYED.contains(&kind) || self.keeps_note(kind, &part) => {}
                 _ => self.drop_box(&part),
             }
         }
@@ -188,14 +190,14 @@ impl Sifter<'_, '_> {
         let number = u32::from_be_bytes(value.kind) as usize;
         let key = number.checked_sub(1).and_then(|index| keys.get(index));
         let Some(key) = key else {
-            if !self.keeps_note(&value.kind) {
+            if !self.keeps_note(&value.kind, value) {
                 self.drop_box(value);
             }
             return;
         };
 
         let last_word = key.rsplit(|byte| *byte == b'.').next().unwrap_or(key);
-        let is_kept = self.keeps_note(last_word) && super::find(key, b"location").is_none();
+        let is_kept = self.keeps_note(last_word, value) && super::find(key, b"location").is_none();
 
         // QuickTime allows no `free` box among values with keys. So the first 16 bytes stay: the head of the data, and its format.
         if !is_kept {
@@ -203,10 +205,23 @@ impl Sifter<'_, '_> {
         }
     }
 
-    fn keeps_note(&self, name: &[u8]) -> bool {
+    fn keeps_note(&self, name: &[u8], note: &Part) -> bool {
+        let is_for_others = self.notes == FilmNotes::None;
+        if DATE_NOTES.contains(&name) {
+            return !(is_for_others && self.has_zone(note));
+        }
+
         NEEDED_NOTES.contains(&name)
-            || (self.notes != FilmNotes::None && CAMERA_NOTES.contains(&name))
+            || (!is_for_others && (name == ZONE_NOTE || CAMERA_NOTES.contains(&name)))
             || (self.notes == FilmNotes::Own && WORD_NOTES.contains(&name))
+    }
+
+    /// Whether a sign follows the time of a date, as in `2021-09-01T15:50:00+0545`.
+    fn has_zone(&self, date: &Part) -> bool {
+        self.film.bytes_at(date.body.clone()).is_none_or(|text| {
+            let mut from_minutes = text.iter().skip_while(|byte| **byte != b':');
+            from_minutes.any(|byte| matches!(byte, b'+' | b'-'))
+        })
     }
 
     fn drop_box(&mut self, part: &Part) {

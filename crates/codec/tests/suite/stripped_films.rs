@@ -87,9 +87,11 @@ fn only_pictures_and_sound_stay() {
 }
 
 #[test]
-fn others_get_the_date_and_no_other_note() {
+fn others_get_no_time_zone_and_no_note_but_a_date() {
     let notes = [
         ("com.apple.quicktime.creationdate", "2024-07-14T18:30:05+0200"),
+        ("com.android.utc_offset", "+0545"),
+        ("date", "2024-07-14T16:30:05Z"),
         ("com.apple.quicktime.title", "Our hut"),
         ("com.apple.quicktime.location.ISO6709", "+46.9480+007.4474/"),
         ("com.apple.quicktime.location.date", "at noon"),
@@ -109,8 +111,8 @@ fn others_get_the_date_and_no_other_note() {
         let (out, _) = stripped(&film, wanted);
         notes.map(|(_, text)| has(&out, text.as_bytes()))
     };
-    assert_eq!(kept(FilmNotes::Own), [true, true, false, false]);
-    assert_eq!(kept(FilmNotes::None), [true, false, false, false]);
+    assert_eq!(kept(FilmNotes::Own), [true, true, true, true, false, false]);
+    assert_eq!(kept(FilmNotes::None), [false, false, true, false, false, false]);
 }
 
 #[test]
@@ -130,7 +132,7 @@ fn stripped_once(film: &[u8]) -> (Vec<u8>, Option<&'static str>) {
 fn real_films_keep_size_and_date_and_damage_causes_no_panic() {
     for name in ["hevc-rotated.mov", "h264-rotated.mp4"] {
         let film = sample(name);
-        let (out, unread) = stripped(&film, FilmNotes::None);
+        let (out, unread) = stripped(&film, FilmNotes::Camera);
         assert_eq!((probe_undecoded(&out), unread), (probe_undecoded(&film), None), "{name}");
 
         for position in 0..film.len() {

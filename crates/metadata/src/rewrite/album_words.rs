@@ -3,6 +3,7 @@
 
 use std::collections::BTreeSet;
 use std::io::{Read, Seek};
+use std::ops::Range;
 
 use containers::blocks::{Block, Container, Reach};
 use containers::boxes::{boxes_in, make_box, unpack_brotli};
@@ -187,7 +188,7 @@ fn overwrite_in_block(block: Block, bytes: &mut [u8], outdated: &[Fields]) -> Op
         Block::Exif => {
             let exif = Tiff::with_any_header(&*bytes)?;
             let tags = outdated.iter().flat_map(|fields| fields.exif);
-            let ranges: Vec<_> = tags.filter_map(|tag| exif.value_range(&exif.find_first(*tag)?)).collect();
+            let ranges: Vec<_> = tags.filter_map(|tag| text_range(&exif, *tag)).collect();
             for range in ranges {
                 bytes[range].fill(0);
             }
@@ -200,6 +201,11 @@ fn overwrite_in_block(block: Block, bytes: &mut [u8], outdated: &[Fields]) -> Op
         Block::Gps | Block::FilmIndex => {}
     }
     Some(())
+}
+
+/// Where a field of the first directory has its text. One of up to three letters lies in the entry itself.
+fn text_range(exif: &Tiff<'_>, tag: u16) -> Option<Range<usize>> {
+    exif.claimed_range(&exif.find_first(tag)?).filter(|range| range.end <= exif.bytes().len())
 }
 
 /// Whether a property of XMP is among these fields, whatever its prefix.
@@ -232,7 +238,7 @@ fn without_fields(block: ExifBlock, tags: &[u16]) -> Option<ExifBlock> {
     // Removing a field leaves its text in the block, so that is overwritten first.
     let before = block.into_bytes();
     let (exif, mut wiped) = (Tiff::new(&before)?, before.clone());
-    for range in tags.iter().filter_map(|tag| exif.value_range(&exif.find_first(*tag)?)) {
+    for range in tags.iter().filter_map(|tag| text_range(&exif, *tag)) {
         wiped[range].fill(0);
     }
 
