@@ -283,9 +283,12 @@ def check_words_for_others(alice: Machine) -> None:
     for name in credits:
         said = {tag: value for tag, value in read_tags((alice.folder / "worded" / name).read_bytes()).items() if tag.startswith(("EXIF", "XMP", "IPTC"))}
         assert said == {
-            **dict.fromkeys(["EXIF:ImageDescription", "XMP:Description"], caption),
-            **dict.fromkeys(["EXIF:Artist", "XMP:Creator"], creator),
-            **dict.fromkeys(["EXIF:Copyright", "XMP:Rights"], rights),
+            **dict.fromkeys(["EXIF:ImageDescription", "XMP:Description", "IPTC:Caption-Abstract"], caption),
+            **dict.fromkeys(["EXIF:Artist", "XMP:Creator", "IPTC:By-line"], creator),
+            **dict.fromkeys(["EXIF:Copyright", "XMP:Rights", "IPTC:CopyrightNotice"], rights),
+            **dict(zip(["IPTC:DateCreated", "IPTC:TimeCreated"], SCANNED.split(), strict=True)),
+            **dict.fromkeys(["IPTC:EnvelopeRecordVersion", "IPTC:ApplicationRecordVersion"], 4),
+            "IPTC:CodedCharacterSet": "\x1b%G",
             **dict.fromkeys(["EXIF:DateTimeOriginal", "EXIF:CreateDate"], SCANNED),
             "EXIF:ExifVersion": "0232",
         }, f"{name}: {said}"

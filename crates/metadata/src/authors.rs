@@ -5,9 +5,9 @@ use std::ops::Range;
 use containers::tiff::{self, Entry, Tiff};
 use containers::{Source, quicktime};
 
+use crate::credits::{ARTIST, WINDOWS_AUTHOR};
+
 /// `Artist` and the author of Windows are in the first directory of EXIF, and `CameraOwnerName` is in the one with most fields.
-const ARTIST: u16 = 0x013b;
-const WINDOWS_AUTHOR: u16 = 0x9c9d;
 const CAMERA_OWNER: u16 = 0xa430;
 const MAKER_NOTE: u16 = 0x927c;
 

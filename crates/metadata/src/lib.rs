@@ -5,6 +5,7 @@
 //! | [`read_embedded`] | reads the words inside a photo or film, without reading the picture |
 //! | [`read_xmp`], [`read_google`] | read a *sidecar*, a file that lies beside the photo |
 //! | [`read_apple`] | reads a list of iCloud's export, the sidecar of a whole folder |
+//! | [`Credits::read`] | reads the photographers and the copyright that a photo names |
 //! | [`write_xmp`] | makes the sidecar of an export |
 //! | [`NameMask::of`] | takes the names of people out of a file for outsiders |
 //! | `rewrite` | turns a file that leaves the album, gives it its date, place, words and resolution, and takes second pictures out |
@@ -15,6 +16,7 @@
 
 mod apple;
 mod authors;
+mod credits;
 mod embedded;
 mod google;
 mod immich_go;
@@ -31,6 +33,7 @@ mod words;
 mod xmp;
 
 pub use apple::{AppleRow, is_apple_list, read_apple};
+pub use credits::Credits;
 pub use embedded::{Embedded, read_embedded, with_zone_of_clock};
 pub use google::{is_dated_by_upload, read_google, read_google_album};
 pub use immich_go::read_immich_go;
@@ -41,7 +44,7 @@ use text::decode_text;
 pub use text::is_encoding_guessed;
 pub use words::{Comment, Exported, Named, Version, Words, is_same_shape};
 pub use xmp::write_xmp_with_author;
-pub use xmp::{read_xmp, write_xmp};
+pub use xmp::{Sphere, read_xmp, write_xmp};
 
 /// Why words cannot be read.
 #[derive(Debug, Clone, PartialEq, Eq, thiserror::Error)]

@@ -2,7 +2,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use crate::Orientation;
+use crate::{Credits, Orientation};
 
 /// What cameras write where a person would write a caption, in lower case.
 const FILLERS: [&str; 20] = [
@@ -42,6 +42,8 @@ pub struct Words {
     pub about: Option<String>,
     /// How it is to be shown.
     pub orientation: Option<Orientation>,
+    /// Only those of a sidecar. The file's own stay in the file, where [`Credits::read`] finds them.
+    pub credits: Credits,
     /// Whether its owner has put it into Google's trash or Locked Folder.
     pub is_withheld: bool,
     /// Only in the sidecars of an export.
@@ -169,6 +171,7 @@ impl Words {
             has_bad_position: self.has_bad_position || others.has_bad_position,
             about: self.about.or(others.about),
             orientation: self.orientation.or(others.orientation),
+            credits: self.credits.or(others.credits),
             is_withheld: self.is_withheld || others.is_withheld,
             exported: others.exported,
         }

@@ -1,6 +1,7 @@
 //! Where a photo's date or place came from. An import notes that if it was not the file. The note repeats the value that it speaks
 //! of, as in `google 1985-06-01T12:00:00`. So it stops counting when a member sets another, also with a program that does not know it.
-//! The time zone that a sidecar states is noted in the same way, since an album's dates have none.
+//! The time zone that a sidecar states is noted in the same way, since an album's dates have none. So are a sidecar's creators and
+//! rights, since the file may not name them.
 
 use serde::{Deserialize, Serialize};
 
@@ -39,6 +40,9 @@ const NOTED: [(Source, &str); 5] = [
 ];
 
 const ZONE_KEY: &str = "zone";
+/// The value has one name in each line.
+const CREATORS_KEY: &str = "creators";
+const RIGHTS_KEY: &str = "rights";
 
 fn key_of(field: Field) -> Option<&'static str> {
     match field {
@@ -63,6 +67,18 @@ impl Note {
         let note = Note::of_file(file, Field::Source, Some(taken_with_zone.to_owned()), at);
         Note { key: ZONE_KEY.to_owned(), ..note }
     }
+
+    /// Notes who has taken a photo. Each line of the text is a name.
+    pub fn creators(file: BlobHash, names: &str, at: u64) -> Note {
+        let note = Note::of_file(file, Field::Source, Some(names.to_owned()), at);
+        Note { key: CREATORS_KEY.to_owned(), ..note }
+    }
+
+    /// Notes the copyright of a photo.
+    pub fn rights(file: BlobHash, notice: &str, at: u64) -> Note {
+        let note = Note::of_file(file, Field::Source, Some(notice.to_owned()), at);
+        Note { key: RIGHTS_KEY.to_owned(), ..note }
+    }
 }
 
 impl Album {
@@ -74,6 +90,16 @@ impl Album {
             _ => false,
         };
         noted.strip_prefix(taken).is_some_and(is_zone).then_some(noted)
+    }
+
+    /// The text of [`Note::creators`].
+    pub fn noted_creators(&self, file: &BlobHash) -> Option<&str> {
+        self.live.notes.value(&self.graph, *file, Field::Source, CREATORS_KEY)
+    }
+
+    /// The text of [`Note::rights`].
+    pub fn noted_rights(&self, file: &BlobHash) -> Option<&str> {
+        self.live.notes.value(&self.graph, *file, Field::Source, RIGHTS_KEY)
     }
 
     /// Where this value of a file's date or place came from.

@@ -118,19 +118,23 @@ impl Words<'_> {
         is_outdated || (self.replaces(value, present) && !settles_conflict)
     }
 
-    /// Where its date and its place came from, and the zone of that date.
+    /// Where its date and its place came from, the zone of that date, and the credits of its sidecar.
     fn sources(&self) -> impl Iterator<Item = Note> {
         let taken = self.from.images_of_blob(&self.file).into_iter().next().and_then(|view| view.image.taken);
         let place = self.place().filter(|_| self.terms.takes_places);
         let zone = taken.as_deref().and_then(|taken| self.from.with_noted_zone(&self.file, taken));
         let zone = zone.map(|zone| Note::zone(self.target, zone, self.now));
 
+        let creators =
+            self.from.noted_creators(&self.file).map(|it| Note::creators(self.target, it, self.now));
+        let rights = self.from.noted_rights(&self.file).map(|it| Note::rights(self.target, it, self.now));
+
         let sources =
             [(Field::Taken, taken), (Field::Place, place)].into_iter().filter_map(|(field, value)| {
                 let value = value?;
                 self.from.source(&self.file, field, &value).note(self.target, field, &value, self.now)
             });
-        sources.chain(zone).filter(|_| self.is_new)
+        sources.chain(zone).chain(creators).chain(rights).filter(|_| self.is_new)
     }
 
     fn tags(&self) -> Vec<Note> {

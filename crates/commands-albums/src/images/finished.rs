@@ -11,14 +11,18 @@
 //!
 //! A picture for others ([`Purpose`]) is always written anew, with only the metadata that [`ForOthers`] lists.
 
+use std::path::Path;
+
 use codec::{Media, Metadata, UndecodedMedia};
 use crdt::fact::{Image, Shape};
 use crdt::note::{Field, Source};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
-use metadata::rewrite::{turned_jpeg, with_album_words, without_people};
+use metadata::rewrite::{turned_jpeg, with_album_words, with_credits, without_people};
+use metadata::{Credits, Sphere};
 use node::find::photo::Photo;
-use versions::finishing::{ForOthers, LastTouches, Origin, Resolution, SourceFacts};
+use node::images::library::noted_credits;
+use versions::finishing::{ForOthers, LastTouches, Origin, Resolution, SourceFacts, has_cut, media_for};
 
 use super::purpose::{KEEP_GPS_HINT, Purpose};
 use super::turning::{shrunk, turned};
@@ -56,11 +60,13 @@ pub struct Finishing {
     words: Option<AlbumWords>,
     /// Whether a box hides a part of the picture.
     is_covered: bool,
-    /// The creator of a picture for others whose file names none.
-    pub(super) credit: Option<String>,
-    /// The same for its copyright.
-    copyright: Option<String>,
-    /// Whether another program has made the picture, and may have dropped the credits of its original.
+    /// Whether an edit leaves a part of the photo out.
+    is_cut: bool,
+    /// Those of its original. Before [`Finishing::prepare`] they are only those of a sidecar.
+    credits: Credits,
+    /// The member whom a picture for others names as its creator, if nobody else is named.
+    pub(super) added_by: Option<String>,
+    /// Whether the picture is an edit that may well lack the credits of its original.
     #[serde(skip)]
     loses_credits: bool,
     /// Whether the picture and its format stay as they are stored, and only metadata is removed.
@@ -134,6 +140,14 @@ fn media_of(image: &Image) -> Option<Media> {
     Media::from_mime(&image.shape.as_ref()?.media)
 }
 
+/// Whether somebody has set a photo's date or place. What an import has found in a sidecar mostly repeats the file.
+fn is_corrected_by_member(album: &Album, among: &[&Album], photo: &BlobHash) -> bool {
+    let has_set = |album: &Album, field| {
+        album.noted(photo, field).is_some_and(|value| album.source(photo, field, value) == Source::Member)
+    };
+    has_set(album, Field::Place) || among.iter().any(|album| has_set(album, Field::Taken))
+}
+
 fn media_after_turn(stored: Media) -> Option<Media> {
     match stored {
         Media::Gif => None,
@@ -160,7 +174,7 @@ impl Finishing {
         if purpose == Purpose::Archive {
             return Ok(None);
         }
-        if let Some(finishing) = Self::of_picture(album, among, picture, photo, named, wishes) {
+        if let Some(finishing) = Self::of_picture(album, among, picture, photo, named, wishes, None) {
             return Ok(Some(finishing));
         }
 
@@ -204,17 +218,38 @@ impl Finishing {
             purpose,
             words: None,
             is_covered: false,
-            credit: None,
-            copyright: None,
+            is_cut: false,
+            credits: Credits::default(),
+            added_by: None,
             loses_credits: false,
             only_strips: false,
         }
     }
 
-    /// The same in another format, such as the one that a typed name promises.
-    pub(crate) fn in_format(self, format: Option<Media>, picture: &Image) -> Self {
-        let Some(media) = format else { return self };
-        Finishing { media: media.mime().to_owned(), changes_format: Some(media) != media_of(picture), ..self }
+    /// As [`Finishing::of`], for the user's own picture in the format that a typed name promises.
+    pub(crate) fn in_format(
+        album: &Album,
+        picture: &Image,
+        photo: &Image,
+        named: &Image,
+        format: Media,
+    ) -> Result<Option<Self>> {
+        let wishes = FileWishes { purpose: Purpose::OWN_PICTURE, jpeg: None, credits: false };
+        // A file that was misnamed from the start stays as it is under such a name.
+        let is_own_format =
+            media_of(picture) == Some(format) || media_for(Path::new(&picture.name)).ok() == Some(format);
+        let new_format = (picture.shape.is_some() && !is_own_format).then_some(format);
+
+        let Some(finishing) = Self::of_picture(album, &[album], picture, photo, named, wishes, new_format)
+        else {
+            let why = format!("{} cannot be saved as a .{} file", clean(&named.name), format.extension());
+            let refusal =
+                Failure::new(Code::NotAnImage, why, "keep its ending, or give a folder as the path");
+            return if new_format.is_some() { Err(refusal) } else { Ok(None) };
+        };
+
+        let changes_format = Some(format) != media_of(picture);
+        Ok(Some(Finishing { media: format.mime().to_owned(), changes_format, ..finishing }))
     }
 
     /// `None` if the picture needs no work, or none can be done on it.
@@ -225,6 +260,7 @@ impl Finishing {
         photo: &Image,
         named: &Image,
         FileWishes { purpose, jpeg, .. }: FileWishes,
+        new_format: Option<Media>,
     ) -> Option<Self> {
         let turn = Photo::among(among, photo.hash).turn_of(album, &picture.hash);
         let conversion = match purpose.is_for_others() {
@@ -235,7 +271,7 @@ impl Finishing {
             false => jpeg.filter(|wish| !wish.is_met_by(picture)),
         };
 
-        // A corrected date or place is worth no conversion, so it is written only into a file that can keep its format.
+        // A HEIC or a TIFF is converted for a corrected date or place. A RAW would lose too much, and a GIF or a BMP states neither.
         let is_corrected = |file: &BlobHash| {
             Photo::among(among, *file).corrected_date().is_some() || album.place(file).is_some()
         };
@@ -244,9 +280,13 @@ impl Finishing {
         let taken = named.taken.as_deref().or(photo.taken.as_deref());
         let lacks_date = !purpose.keeps_place()
             && taken.is_some_and(|taken| album.source(&photo.hash, Field::Taken, taken) != Source::File);
-        let needs_corrections =
-            is_writable && (lacks_date || is_corrected(&named.hash) || is_corrected(&photo.hash));
-        if turn == 0 && picture.version.is_none() && conversion.is_none() && !needs_corrections {
+        let is_convertible = matches!(media_of(picture), Some(Media::Heic | Media::Tiff));
+        let needs_corrections = (is_writable
+            && (lacks_date || is_corrected(&named.hash) || is_corrected(&photo.hash)))
+            || (is_convertible && is_corrected_by_member(album, among, &photo.hash));
+
+        let is_converted = conversion.is_some() || new_format.is_some();
+        if turn == 0 && picture.version.is_none() && !is_converted && !needs_corrections {
             return None;
         }
 
@@ -264,7 +304,7 @@ impl Finishing {
             .version
             .as_ref()
             .is_some_and(|version| versions::clip::is_clip_engine(&version.pixel_engine));
-        if is_clip && taken.is_none() && place.is_none() && conversion.is_none() && !is_covered {
+        if is_clip && taken.is_none() && place.is_none() && !is_converted && !is_covered {
             return None;
         }
 
@@ -278,7 +318,7 @@ impl Finishing {
         let media = match stored {
             _ if conversion.is_some() => Media::Jpeg,
             Media::Webp if !is_clip && media_of(photo) != Some(Media::Webp) => Media::Png,
-            _ => media_after_turn(stored)?,
+            _ => new_format.or(media_after_turn(stored))?,
         };
         let original = picture.version.as_ref().map(|_| photo.hash.hex());
         let loses_exif = media_of(photo) == Some(Media::Tiff) || node::stacks::is_raw(photo);
@@ -290,13 +330,15 @@ impl Finishing {
             taken,
             place,
             loses_place: loses_exif && purpose.keeps_place(),
+            credits: noted_credits(album, &photo.hash),
             loses_credits: picture
                 .version
                 .as_ref()
-                .is_some_and(|it| it.pixel_engine == lab_client::ALGORITHM_ENGINE),
+                .is_some_and(|it| loses_exif || it.pixel_engine == lab_client::ALGORITHM_ENGINE),
             conversion,
             words: Some(words),
             is_covered,
+            is_cut: picture.version.as_ref().is_some_and(|version| has_cut(&version.recipe)),
             ..Self::unchanged(purpose)
         })
     }
@@ -358,7 +400,7 @@ impl Finishing {
         }
     }
 
-    /// Fetches the stored file, and looks up the resolution and the place. Errors: `not_found` if the file does not come.
+    /// Fetches the stored file, and looks up the resolution, the place and the credits. Errors: `not_found` if the file does not come.
     pub async fn prepare(
         &mut self,
         node: &Handle,
@@ -376,19 +418,31 @@ impl Finishing {
         self.dots_per_inch = dots_per_inch(facts.resolution);
         self.place = self.place.or(facts.place);
 
-        if self.loses_credits && self.purpose.is_for_others() {
-            transfers::require(node, original, name, progress_sender).await?;
-            let blobs = node.blobs.clone();
-            let read_credits = move || blobs.read(&original.0).map(|bytes| ForOthers::credits_in(&bytes));
-            let credits = blocking(read_credits).await;
-            transfers::end_use(node, vec![original]);
-
-            // Without the original's credits, the picture could name the wrong creator.
-            let credits = credits.map_err(|error| error.failure())?;
-            self.credit = credits.creator.or(self.credit.take());
-            self.copyright = credits.copyright;
+        if file != original {
+            let of_original = self.read_credits(node, original, name, progress_sender).await?;
+            self.credits = std::mem::take(&mut self.credits).or(of_original);
         }
         Ok(())
+    }
+
+    /// The credits of an edit's original. It is fetched only if a picture for others could otherwise name the wrong creator.
+    async fn read_credits(
+        &self,
+        node: &Handle,
+        original: BlobHash,
+        name: &str,
+        progress_sender: &ProgressSender,
+    ) -> Result<Credits> {
+        let blobs = node.blobs.clone();
+        if !(self.loses_credits && self.purpose.is_for_others()) {
+            let open = move || blobs.path(&original.0).and_then(|path| std::fs::File::open(path).ok());
+            return Ok(blocking(move || open().map(Credits::read).unwrap_or_default()).await);
+        }
+
+        transfers::require(node, original, name, progress_sender).await?;
+        let credits = blocking(move || blobs.read(&original.0).map(|bytes| Credits::of_bytes(&bytes))).await;
+        transfers::end_use(node, vec![original]);
+        credits.map_err(|error| error.failure())
     }
 
     /// Errors: those of the decoder, if the picture has to be written anew. `not_an_image` if a place cannot be removed.
@@ -427,15 +481,15 @@ impl Finishing {
         let origin =
             Origin { taken: self.taken.clone(), place: self.place.filter(|_| self.purpose.keeps_place()) };
         let caption = self.words.as_ref().and_then(|words| words.caption.clone());
-        let mut said = ForOthers { origin, caption, ..ForOthers::credits_in(&bytes) };
-        said.creator = said.creator.or_else(|| self.credit.clone());
-        said.copyright = said.copyright.or_else(|| self.copyright.clone());
+        let guessed = Credits::new(&self.added_by, None);
+        let credits = self.credits.clone().or(Credits::of_bytes(&bytes)).or(guessed);
+        let may_be_sphere = self.turn == 0 && !self.is_cut;
 
-        let listed = move |own: &Metadata| Metadata {
-            icc: own.icc.clone(),
-            exif: said.to_exif(),
-            xmp: said.to_xmp(),
-            iptc: None,
+        let listed = move |own: &Metadata, size: (u32, u32)| {
+            let packet = own.xmp.as_deref().filter(|_| may_be_sphere);
+            let sphere = packet.and_then(|packet| Sphere::of_copy(packet, size));
+            let said = ForOthers { origin, caption, credits, sphere };
+            Metadata { icc: own.icc.clone(), exif: said.to_exif(), xmp: said.to_xmp(), iptc: said.to_iptc() }
         };
         let (bytes, lacks_frames) = self.write_anew(decoder, &bytes, listed).await?;
 
@@ -451,19 +505,19 @@ impl Finishing {
         recipient: FileRecipient,
     ) -> Result<FinishedFile> {
         let (mut lacks_turn, mut lacks_frames) = (false, false);
+        let own_metadata = |own: &Metadata, _size: (u32, u32)| own.without_face_boxes();
 
         if self.original.is_some() {
             bytes = LastTouches { wipes_second_pictures: true, ..LastTouches::default() }.give_to(bytes);
         }
 
         if self.conversion.is_some() {
-            (bytes, lacks_frames) = self.write_anew(decoder, &bytes, Metadata::without_face_boxes).await?;
+            (bytes, lacks_frames) = self.write_anew(decoder, &bytes, own_metadata).await?;
         } else if self.turn != 0 || self.changes_format {
             if let Some(jpeg) = turned_jpeg(&bytes, self.turn).filter(|_| !self.changes_format) {
                 bytes = jpeg;
             } else if !is_clip(decoder, &bytes).await? {
-                (bytes, lacks_frames) =
-                    self.write_anew(decoder, &bytes, Metadata::without_face_boxes).await?;
+                (bytes, lacks_frames) = self.write_anew(decoder, &bytes, own_metadata).await?;
             } else if self.original.is_some() {
                 lacks_turn = self.turn != 0;
             } else {
@@ -478,19 +532,19 @@ impl Finishing {
             origin: Origin { taken: self.taken.clone(), place },
             wipes_second_pictures: false,
         };
-        Ok(FinishedFile {
-            bytes: self.with_words(touches.give_to(bytes), recipient),
-            lacks_turn,
-            lacks_frames,
-        })
+        let mut bytes = touches.give_to(bytes);
+        if recipient == FileRecipient::Member {
+            bytes = with_credits(bytes, &self.credits);
+        }
+        Ok(FinishedFile { bytes: self.with_words(bytes, recipient), lacks_turn, lacks_frames })
     }
 
-    /// `new_metadata` makes the metadata of the new file from that of the old one. Also returns whether frames were left out.
+    /// `new_metadata` makes the metadata of the new file from that of the old one, and from its width and height. Also returns whether frames were left out.
     async fn write_anew(
         &self,
         decoder: &Decoder,
         bytes: &[u8],
-        new_metadata: impl FnOnce(&Metadata) -> Metadata + Send + 'static,
+        new_metadata: impl FnOnce(&Metadata, (u32, u32)) -> Metadata + Send + 'static,
     ) -> Result<(Vec<u8>, bool)> {
         let picture = decoder.decode(bytes).await.map_err(|error| error.failure())?;
         let (media, turn) = (self.media(), self.turn);
@@ -501,7 +555,7 @@ impl Finishing {
             let picture = picture;
             let small = shrunk(&picture.decoded.raster, long_side)?;
             let raster = turned(&small, turn)?;
-            let metadata = new_metadata(&picture.decoded.metadata);
+            let metadata = new_metadata(&picture.decoded.metadata, (raster.width, raster.height));
             let encoded = match quality {
                 Some(quality) => codec::encode_jpeg_file(&raster, &metadata, quality),
                 None => codec::encode_file(media, &raster, &metadata).map(|file| file.bytes),

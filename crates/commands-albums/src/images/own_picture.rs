@@ -20,7 +20,7 @@ pub struct OnePicture {
 }
 
 impl OnePicture {
-    /// Finds the picture for a name, and fetches its file. If it has to be written anew, that is done in `format`, if one is given.
+    /// Finds the picture for a name, and fetches its file. It is converted to `format`, if one is given.
     pub async fn find(
         node: &Handle,
         (album_label, name): (Option<String>, String),
@@ -41,9 +41,12 @@ impl OnePicture {
             let photo = photo.unwrap_or_else(|| named.clone());
 
             let wishes = FileWishes { purpose, jpeg: None, credits: false };
-            let finishing =
-                Finishing::of(album, &[album], &picture.image, &photo.image, &named.image, wishes)?;
-            let finishing = finishing.map(|finishing| finishing.in_format(format, &picture.image));
+            let finishing = match format {
+                Some(format) => {
+                    Finishing::in_format(album, &picture.image, &photo.image, &named.image, format)?
+                }
+                None => Finishing::of(album, &[album], &picture.image, &photo.image, &named.image, wishes)?,
+            };
 
             let file_name = Finishing::file_name(finishing.as_ref(), &picture.image, &named.image);
             let image = LocalImage { name: named.name, file_name, ..LocalImage::of(album, picture) };

@@ -28,7 +28,7 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 /// Save images to a file or folder, as the album shows them
 ///
 /// A photo is saved with its edit, upright, and with the date and the place that the album shows. An untouched photo is
-/// saved byte for byte. --original saves the stored files instead.
+/// saved byte for byte, unless the path ends in .jpg, .png or .webp and it has another format. --original saves the stored files instead.
 ///
 /// You can select several images by name, with patterns such as 'IMG*', or with the flags of get-images. They are then
 /// saved to a folder, which is created if it does not exist. To save a single image to a new folder, end the path with a

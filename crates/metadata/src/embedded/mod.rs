@@ -142,7 +142,7 @@ fn only_words(said: Words) -> Option<Words> {
 }
 
 /// A text up to its first 0. What follows is padding, or the rest of an older text.
-fn plain_text(bytes: &[u8]) -> String {
+pub(crate) fn plain_text(bytes: &[u8]) -> String {
     match bytes {
         [0xfe, 0xff, ..] | [0xff, 0xfe, ..] => wide_text(bytes),
         _ => decode_text(bytes.split(|byte| *byte == 0).next().unwrap_or_default()).into_owned(),
@@ -150,7 +150,7 @@ fn plain_text(bytes: &[u8]) -> String {
 }
 
 /// The same for UTF-16, which is little-endian unless it has a byte order mark.
-fn wide_text(bytes: &[u8]) -> String {
+pub(crate) fn wide_text(bytes: &[u8]) -> String {
     let (text, ..) = encoding_rs::UTF_16LE.decode(&bytes[..bytes.len() & !1]);
     text.split('\0').next().unwrap_or_default().to_owned()
 }

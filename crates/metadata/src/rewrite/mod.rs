@@ -17,7 +17,7 @@ use containers::{Budget, Pieces, Source as _, jpeg, png};
 
 pub use album_words::{has_outdated_words, with_album_words, without_people};
 pub use exif_fields::{turned_jpeg, with_image_id};
-pub use for_others::ForOthers;
+pub use for_others::{ForOthers, with_credits};
 pub use origin::Origin;
 pub use resolution::Resolution;
 pub(crate) use second_pictures::covers;

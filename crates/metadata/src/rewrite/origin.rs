@@ -91,6 +91,11 @@ impl Origin {
         Some(self.clock_and_zone()?.0.replace('-', ":").replace('T', " "))
     }
 
+    /// The date as IPTC spells it, `19740817150000`. It is empty if there is none.
+    pub(crate) fn date_digits(&self) -> String {
+        self.exif_date().unwrap_or_default().chars().filter(char::is_ascii_digit).collect()
+    }
+
     fn clock_and_zone(&self) -> Option<(&str, Option<&str>)> {
         let (clock, rest) = self.taken.as_ref()?.split_at_checked("YYYY-MM-DDTHH:MM:SS".len())?;
         Some((clock, rest.starts_with(['+', '-']).then_some(rest)))
@@ -144,8 +149,7 @@ impl Origin {
 
     /// Overwrites the dates in the IPTC of a JPEG, and blanks the names of the old place. Nothing moves.
     fn correct_iptc(&self, file: &mut [u8]) -> Option<()> {
-        let digits: Vec<u8> =
-            self.exif_date().unwrap_or_default().bytes().filter(u8::is_ascii_digit).collect();
+        let digits = self.date_digits().into_bytes();
         let (day, time) = digits.split_at_checked("19740817".len()).unwrap_or_default();
         let sets = iptc_in_jpeg(file)?;
 

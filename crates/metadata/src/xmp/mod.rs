@@ -2,11 +2,12 @@
 
 mod read;
 mod regions;
+mod sphere;
 mod tree;
 mod write;
 
-pub(crate) use read::read_credits;
 pub use read::read_xmp;
+pub use sphere::Sphere;
 pub(crate) use write::{with_words, write_for_others};
 pub use write::{write_xmp, write_xmp_with_author};
 

@@ -7,7 +7,7 @@ use super::{CALOTYPE, DC, EXIF, IPTC, MWG, PHOTOSHOP, TIFF, XMP, regions};
 use crate::limits::{VALUES_MAX, XMP_BYTES_MAX};
 use crate::position::{self, Axis};
 use crate::words::written_by_a_person;
-use crate::{Comment, Exported, Named, Orientation, Unreadable, Version, Words, decode_text};
+use crate::{Comment, Credits, Exported, Named, Orientation, Unreadable, Version, Words, decode_text};
 
 const MICROSOFT: &str = "http://ns.microsoft.com/photo/1.0/";
 
@@ -24,6 +24,8 @@ properties! {
     TITLE = DC, "title";
     HEADLINE = PHOTOSHOP, "Headline";
     KEYWORDS = DC, "subject";
+    CREATORS = DC, "creator";
+    RIGHTS = DC, "rights";
     PEOPLE = IPTC, "PersonInImage";
     REGIONS = MWG, "Regions";
     WINDOWS_REGIONS = "http://ns.microsoft.com/photo/1.2/", "RegionInfo";
@@ -92,6 +94,7 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
             .into_iter()
             .find_map(|it| packet.text(it))
             .map(str::to_owned),
+        credits: Credits::new(packet.texts(CREATORS), packet.main_text(RIGHTS)),
         is_withheld: false,
         orientation: packet.text(ORIENTATION).and_then(|text| Orientation::new(text.parse().ok()?)),
         exported,
@@ -102,18 +105,7 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
     if words.tags.len() > VALUES_MAX { Err(Unreadable::TooLarge("XMP")) } else { Ok(words) }
 }
 
-/// The creators and the copyright that a packet states. What it does not state is empty.
-pub(crate) fn read_credits(bytes: &[u8]) -> Option<(String, String)> {
-    const CREATOR: Property = (DC, "creator");
-    const RIGHTS: Property = (DC, "rights");
-
-    let text = (bytes.len() <= XMP_BYTES_MAX).then(|| decode_text(bytes))?;
-    let packet = Packet(tree::parse(text.trim_end_matches('\0'), &[CREATOR, RIGHTS]).ok()?);
-    let creators: Vec<&str> = packet.texts(CREATOR).collect();
-    Some((creators.join("; "), packet.main_text(RIGHTS).unwrap_or_default().to_owned()))
-}
-
-struct Packet(Vec<(Property, Value)>);
+pub(super) struct Packet(pub(super) Vec<(Property, Value)>);
 
 impl Packet {
     fn items(&self, wanted: Property) -> impl Iterator<Item = &Value> {
@@ -124,7 +116,7 @@ impl Packet {
         self.items(wanted).map(|item| item.text.trim()).filter(|text| !text.is_empty())
     }
 
-    fn text(&self, wanted: Property) -> Option<&str> {
+    pub(super) fn text(&self, wanted: Property) -> Option<&str> {
         self.texts(wanted).next()
     }
 

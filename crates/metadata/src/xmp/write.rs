@@ -6,7 +6,7 @@ use quick_xml::escape::partial_escape;
 use super::{CALOTYPE, DC, EXIF, IPTC, MWG, PHOTOSHOP, RDF, TIFF, XMP};
 use crate::position::{LATITUDE, LONGITUDE};
 use crate::rewrite::ForOthers;
-use crate::{Exported, Named, Words};
+use crate::{Credits, Exported, Named, Words};
 
 /// The sidecar for these words. Their title and their time in UTC are not written.
 pub fn write_xmp(words: &Words) -> String {
@@ -27,15 +27,20 @@ pub fn write_xmp_with_author(words: &Words, added_by: &str, added_at: &str) -> S
 
 /// The packet inside a picture for others. `None` if it would be empty.
 pub(crate) fn write_for_others(said: &ForOthers) -> Option<String> {
-    let creators = said.creator.iter().map(|creator| element("rdf:li", creator)).collect();
-    let properties = [
-        said.caption.as_deref().map(|caption| in_any_language("dc:description", caption)).unwrap_or_default(),
-        list("dc:creator", "Seq", creators),
-        said.copyright.as_deref().map(|rights| in_any_language("dc:rights", rights)).unwrap_or_default(),
-    ]
-    .concat();
+    let caption = said.caption.as_deref().map(|caption| in_any_language("dc:description", caption));
+    let properties = caption.unwrap_or_default() + &credit_properties(&said.credits);
+    let of_sphere = said.sphere.as_ref().map(|sphere| packet_of(&sphere.description()));
 
-    (!properties.is_empty()).then(|| with_dc_properties(None, &properties))
+    if properties.is_empty() {
+        return of_sphere;
+    }
+    Some(with_dc_properties(of_sphere.as_deref(), &properties))
+}
+
+fn credit_properties(Credits { creators, rights }: &Credits) -> String {
+    let creators = list("dc:creator", "Seq", creators.iter().map(|name| element("rdf:li", name)).collect());
+    let rights = rights.as_deref().map(|rights| in_any_language("dc:rights", rights));
+    creators + &rights.unwrap_or_default()
 }
 
 /// A packet inside a file that also has this caption and these tags.
@@ -47,11 +52,17 @@ pub(crate) fn with_words(packet: Option<&str>, caption: Option<&str>, tags: &[St
 
 /// Adds properties of Dublin Core to a packet, or makes one of them.
 fn with_dc_properties(packet: Option<&str>, properties: &str) -> String {
-    let new_start = format!(r#"<x:xmpmeta xmlns:x="adobe:ns:meta/"><rdf:RDF xmlns:rdf="{RDF}">"#);
-    let old_parts = packet.and_then(|packet| packet.split_once("</rdf:RDF>"));
-    let (start, end) = old_parts.unwrap_or((&new_start, "</x:xmpmeta>"));
+    let description =
+        format!(r#"<rdf:Description rdf:about="" xmlns:dc="{DC}">{properties}</rdf:Description>"#);
+    match packet.and_then(|packet| packet.split_once("</rdf:RDF>")) {
+        Some((start, end)) => format!("{start}{description}</rdf:RDF>{end}"),
+        None => packet_of(&description),
+    }
+}
+
+fn packet_of(description: &str) -> String {
     format!(
-        r#"{start}<rdf:Description rdf:about="" xmlns:dc="{DC}">{properties}</rdf:Description></rdf:RDF>{end}"#
+        r#"<x:xmpmeta xmlns:x="adobe:ns:meta/"><rdf:RDF xmlns:rdf="{RDF}">{description}</rdf:RDF></x:xmpmeta>"#
     )
 }
 
@@ -70,6 +81,7 @@ fn write_after(mut properties: Vec<String>, words: &Words) -> String {
     if words.tags.is_empty() && (is_export || words.has_cleared_tags) {
         properties.push("<dc:subject><rdf:Bag/></dc:subject>".to_owned());
     }
+    properties.push(credit_properties(&words.credits));
     let names = words.people.iter().map(|it| element("rdf:li", &it.name));
     properties.push(list("Iptc4xmpExt:PersonInImage", "Bag", names.collect()));
     properties.extend(regions(words));

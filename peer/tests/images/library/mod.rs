@@ -1,10 +1,12 @@
 //! Bringing a library along with its words, and taking it away again. exiftool writes what we read, and reads what we write.
 
 mod cleared;
+mod credits;
 mod names;
 mod own_folders;
 mod places;
 mod regions;
+mod saved_files;
 mod side_files;
 mod takeout;
 mod tree;

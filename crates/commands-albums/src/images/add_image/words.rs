@@ -9,7 +9,7 @@ use crdt::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crdt::name::NameError;
 use crdt::note::people::NO;
 use crdt::note::{self, Field, Note, Source};
-use metadata::Exported;
+use metadata::{Credits, Exported};
 use node::images::import::ImportedFile;
 use node::images::library::{FileWords, FoundWords};
 
@@ -188,11 +188,12 @@ impl Slot {
         match self {
             Slot::Comment(file, at, _) => Slot::Comment(file, at, String::new()),
             // It goes with what it tells of.
-            Slot::Note(file, Field::Source, key) => Slot::Note(
-                file,
-                if key.starts_with("place") { Field::Place } else { Field::Taken },
-                String::new(),
-            ),
+            Slot::Note(file, Field::Source, key) if key.starts_with("place") => {
+                Slot::Note(file, Field::Place, String::new())
+            }
+            Slot::Note(file, Field::Source, key) if key.starts_with("taken") || key.starts_with("zone") => {
+                Slot::Note(file, Field::Taken, String::new())
+            }
             other => other,
         }
     }
@@ -358,6 +359,7 @@ impl<'a> Telling<'a> {
             facts.push(Note::of_file(*hash, field, Some(value), now).into());
         }
         facts.extend(zone.map(|zone| Note::zone(*hash, zone, now).into()));
+        facts.extend(self.credits(path, hash, &words.credits));
         if words.tags.len() > TAGS_MAX {
             self.lose(path, format!("it has more than {TAGS_MAX} keywords; the first came"));
         }
@@ -378,6 +380,22 @@ impl<'a> Telling<'a> {
         facts.extend(stars.filter(|_| !is_others).map(|stars| Fact::Rating { image: *hash, stars, at: now }));
         if let Some(exported) = &words.exported {
             facts.extend(self.comments(path, hash, exported));
+        }
+        facts
+    }
+
+    /// The notes for those of a sidecar's credits that the album lacks.
+    fn credits(&mut self, path: &Path, hash: &BlobHash, credits: &Credits) -> Vec<Fact> {
+        let mut facts = Vec::new();
+
+        if !credits.creators.is_empty() && self.album.noted_creators(hash).is_none() {
+            let lines = printable(&credits.creators.join("\n"));
+            let lines = self.checked(path, "its photographer", note::words(&lines));
+            facts.extend(lines.map(|lines| Fact::from(Note::creators(*hash, &lines, self.now))));
+        }
+        if let Some(notice) = credits.rights.as_deref().filter(|_| self.album.noted_rights(hash).is_none()) {
+            let notice = self.checked(path, "its copyright", note::words(&printable(notice)));
+            facts.extend(notice.map(|notice| Fact::from(Note::rights(*hash, &notice, self.now))));
         }
         facts
     }

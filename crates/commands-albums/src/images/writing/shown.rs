@@ -1,6 +1,7 @@
 //! Lists pictures as finished files (`images/finished.rs`). The picture that a photo shows gets the photo's name and time.
 
 use crdt::ImageView;
+use node::account::called::NamesToShow;
 use node::find::photo::Photo;
 use node::stacks::Stacks;
 
@@ -32,6 +33,7 @@ pub fn finished_images(
 ) -> Vec<ListedFile> {
     let edits = Edits::of(album);
     let hidden = HiddenParts::in_other_albums(node, album);
+    let names_to_show = wishes.credits.then(|| NamesToShow::in_home(node));
     let check_for_others = |picture: BlobHash, photo: &ImageView| {
         let undone = edits.undone_by(stacks, photo.image.hash, edits.lineage(picture).as_ref());
         undone.map_or(Ok(()), |edit| Err(edits.refusal(&photo.name, edit)))
@@ -65,11 +67,11 @@ pub fn finished_images(
                 finishing = edits.require_boxes(stacks, &picture.image, "").and(finishing);
             }
             // What a member has taken in for a guest is not that member's work.
-            if wishes.credits
+            if let Some(names_to_show) = &names_to_show
                 && album.guest_behind(&photo.image.hash, photo.image.at, photo.added_by).is_none()
                 && let Ok(Some(finishing)) = &mut finishing
             {
-                finishing.credit = Some(node.name_of(&photo.added_by));
+                finishing.added_by = Some(names_to_show.get(&node.name_of(&photo.added_by)).to_owned());
             }
 
             // It is written as the entry `named`, with the bytes of the picture.

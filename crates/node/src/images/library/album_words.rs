@@ -1,11 +1,17 @@
 //! All that an album knows of an image, in the form in which other programs read it from a sidecar.
 
 use crdt::Album;
+use crdt::id::BlobHash;
 use crdt::note::people::Area;
-use metadata::{Comment, Exported, Named, Version, Words};
+use metadata::{Comment, Credits, Exported, Named, Version, Words};
 
 use crate::run::{Snapshot, rfc3339};
 use crate::stacks::PhotoPeople;
+
+/// The creators and rights that have come with a file in its sidecar.
+pub fn noted_credits(album: &Album, file: &BlobHash) -> Credits {
+    Credits::new(album.noted_creators(file).unwrap_or_default().lines(), album.noted_rights(file))
+}
 
 /// Size and boxes are those of the upright picture.
 pub fn album_words(node: &Snapshot, album: &Album, image: &crdt::fact::Image) -> Words {
@@ -47,6 +53,7 @@ pub fn album_words(node: &Snapshot, album: &Album, image: &crdt::fact::Image) ->
         rating: mine.or_else(|| Some(album.rating(file)?.mean()?.round())),
         taken: taken.map(|taken| album.with_noted_zone(file, taken).unwrap_or(taken).to_owned()),
         position: album.place(file).or_else(|| album.place(&image.version.as_ref()?.source)),
+        credits: noted_credits(album, file),
         exported: Some(Box::new(exported)),
         ..Words::default()
     }

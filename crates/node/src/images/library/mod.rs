@@ -28,7 +28,7 @@ use parking_lot::Mutex;
 
 use crate::images::import::{LIBRARY_WARNING, library_around};
 
-pub use album_words::album_words;
+pub use album_words::{album_words, noted_credits};
 use apple_lists::AppleLists;
 pub use apple_lists::lacks_apple_list;
 pub use archives::{Archives, Batch, archives_at};
