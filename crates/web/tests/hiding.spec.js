@@ -18,7 +18,8 @@ function makeKid() {
   execFileSync("ffmpeg", ["-v", "error", "-f", "lavfi", "-i", picture, "-frames:v", "1", path]);
   writeFileSync(path, varied(readFileSync(path)));
   const place = ["-GPSLatitude=41.9", "-GPSLatitudeRef=N", "-GPSLongitude=12.5", "-GPSLongitudeRef=E"];
-  execFileSync("exiftool", ["-q", "-overwrite_original", ...place, path]);
+  // As the newest photo it is in sight in Photos, whatever other albums there are.
+  execFileSync("exiftool", ["-q", "-overwrite_original", "-DateTimeOriginal=2025:06:01 12:00:00", ...place, path]);
   return path;
 }
 

@@ -3,6 +3,7 @@
 use std::fs;
 use std::process::Command;
 
+use commands::api::{Consent, EnterAlbum};
 use serde_json::{Value, json};
 
 use crate::find::places::{COLOSSEUM, photo};
@@ -94,7 +95,42 @@ fn with_strip_gps_a_copy_reaches_the_members_without_its_place_and_with_all_else
     // Only a curator can get a photo out of the trash.
     alice.ok(&["remove-image", "*", "--yes"]);
     alice.ok(&["add-user", "bob"]);
-    assert!(asked(&alice, &["set-role", "bob", "curator"]).contains("a curator can restore"));
+    assert!(asked(&alice, &["set-role", "bob", "curator"]).contains("can restore the photos in the trash"));
+
+    let hand_over = ["set-role", "bob", "owner", "--password-file", "pw"];
+    assert!(asked(&alice, &hand_over).contains("can restore the photos in the trash"));
+    alice.ok(&[&hand_over[..], &["--yes"]].concat());
+}
+
+#[test]
+fn an_owner_who_follows_a_contributor_is_asked_about_her_trash() {
+    if !are_installed(&["exiftool"]) {
+        return;
+    }
+    let world = World::new();
+    let peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    photo(&world, "rome.jpg", &COLOSSEUM);
+    alice.ok(&["add-image", "rome.jpg"]);
+    alice.ok(&["remove-image", "rome.jpg", "--yes"]);
+    alice.ok(&["config", "set", "strip_gps", "true"]);
+    world.sync(&["alice", "bob"]);
+
+    let continued = bob.json(&["continue-album", "--yes"]);
+    let successor = continued["albums"][0]["album_id"].as_str().unwrap().to_owned();
+    wait_for("the offer", || {
+        alice.run(&["enter-album", &successor], "").err.contains("follows another").then_some(())
+    });
+
+    // The request after a yes to the first question.
+    let follow = EnterAlbum { consent: Consent::All, may_return: true, ..EnterAlbum::new(&successor) };
+    let refusal = peers[0].control().ask(follow.into()).unwrap_err();
+    assert!(refusal.as_ref().is_some_and(|it| it.contains("the photos in the trash")), "{refusal:?}");
+    let is_followed = || alice.json(&["enter-album", "trip"])["album_id"] == successor;
+    assert!(!is_followed());
+
+    alice.ok(&["enter-album", &successor, "--yes"]);
+    assert!(is_followed());
 }
 
 #[test]

@@ -203,9 +203,7 @@ impl Plan {
                 let is_in_both = from.may(user, Role::Viewer) && to.may(user, Role::Viewer);
                 Some(*user) == node.user() || (is_in_both && !terms.twins.has(&file))
             };
-            raters.extend(
-                from.ratings(&file).into_iter().map(|(user, _)| user).filter(|user| !goes_along(user)),
-            );
+            raters.extend(from.ratings(&file).map(|(user, _)| user).filter(|user| !goes_along(user)));
 
             for comment in from.comments(&file) {
                 match WhoseComments::Own.includes(node, from, &comment) {

@@ -249,7 +249,9 @@ impl Finishing {
         };
 
         let changes_format = Some(format) != media_of(picture);
-        Ok(Some(Finishing { media: format.mime().to_owned(), changes_format, ..finishing }))
+        // An animation is converted too, and gives its first frame.
+        let conversion = new_format.map(|_| JpegWish::default());
+        Ok(Some(Finishing { media: format.mime().to_owned(), changes_format, conversion, ..finishing }))
     }
 
     /// `None` if the picture needs no work, or none can be done on it.
@@ -507,6 +509,9 @@ impl Finishing {
         let (mut lacks_turn, mut lacks_frames) = (false, false);
         let own_metadata = |own: &Metadata, _size: (u32, u32)| own.without_face_boxes();
 
+        // A conversion loses what only the old format can hold.
+        let credits = self.credits.clone().or(Credits::of_bytes(&bytes));
+
         if self.original.is_some() {
             bytes = LastTouches { wipes_second_pictures: true, ..LastTouches::default() }.give_to(bytes);
         }
@@ -534,7 +539,7 @@ impl Finishing {
         };
         let mut bytes = touches.give_to(bytes);
         if recipient == FileRecipient::Member {
-            bytes = with_credits(bytes, &self.credits);
+            bytes = with_credits(bytes, &credits);
         }
         Ok(FinishedFile { bytes: self.with_words(bytes, recipient), lacks_turn, lacks_frames })
     }

@@ -52,6 +52,6 @@ pub(super) async fn doubts(node: &Handle, id: AlbumId, arrivals: &[Arrival]) -> 
 pub(super) fn refusal(covering_album: &str) -> Failure {
     let why =
         format!("the album {} hides a part of it, which the members here would see", clean(covering_album));
-    let hint = "add it to a private album and copy it from there, which asks; from an album that has the box, \0/copyImage brings that along";
+    let hint = "add it to a private album and copy it from there, which asks; a copy from an album that has the box brings that along";
     Failure::new(Code::Usage, why, hint)
 }

@@ -44,7 +44,7 @@ pub async fn require_yes_to_places(
     require_yes_to(&(id, &doubts), text, "Share it?", &doubts)
 }
 
-/// For a new curator, who can restore all that is in the trash. It asks about what the user would be asked about by `restore`.
+/// For a new curator or owner, who can restore all that is in the trash. It asks about what the user would be asked about by `restore`.
 pub async fn require_yes_to_trash(node: &Handle, album_label: Option<String>) -> Result<()> {
     let list_removed = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref()).ok()?;
@@ -66,7 +66,7 @@ pub async fn require_yes_to_trash(node: &Handle, album_label: Option<String>) ->
     }
 
     let text = format!(
-        "a curator can restore the photos in the trash of {album}, with their locations and hidden parts\n{}\
+        "a curator or owner can restore the photos in the trash of {album}, with their locations and hidden parts\n{}\
          \0/purge NAME deletes a photo permanently\n",
         super::doubts::lines_of(&doubts, &album)
     );

@@ -14,6 +14,7 @@ use commands_albums::albums::entering::ENTER_WAIT;
 use commands_albums::albums::list::pick_known_album;
 use commands_albums::albums::succession_notes::{has_lost_member, leaves_me_out, open_offers};
 use commands_albums::albums::succession_texts::FollowedAlbum;
+use commands_core::admission::require_yes_to_trash;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
 
@@ -182,6 +183,14 @@ pub(super) async fn wait_for_ops(node: &Handle, albums: Vec<AlbumId>) -> Result<
 
 /// Asks, or follows. Albums that the user follows already are passed over.
 pub(super) async fn follow(node: &Handle, albums: Vec<AlbumId>, consent: Consent) -> Result<FollowedAlbums> {
+    if consent == Consent::All {
+        for id in albums.iter().copied() {
+            if let Some(old) = node.read_snapshot(move |node| album_whose_trash_opens(node, id)).await? {
+                Box::pin(require_yes_to_trash(node, Some(old.hex()))).await?;
+            }
+        }
+    }
+
     let mut moved = node.successions().turn().await;
     let mut question = FollowQuestion::default();
 
@@ -212,6 +221,15 @@ pub(super) async fn follow(node: &Handle, albums: Vec<AlbumId>, consent: Consent
         node.with(move |node| node.enter_album(only)).await?;
     }
     Ok(FollowedAlbums { albums: question.albums, failed: question.failed })
+}
+
+/// The user's own album, if this successor is that of a member whom she has made neither a curator nor her heir.
+fn album_whose_trash_opens(node: &Snapshot, successor: AlbumId) -> Option<AlbumId> {
+    let old = node.engine.album(&check_fit(node, successor).ok()?)?;
+    let new_owner = node.engine.album(&successor)?.owner()?;
+
+    let is_trusted = old.may(&new_owner, Role::Curator) || old.heir() == Some(new_owner);
+    (old.owner() == node.user() && !is_trusted).then(|| old.id())
 }
 
 /// The album that the user would leave, and what would change. `None` if they use this one already.

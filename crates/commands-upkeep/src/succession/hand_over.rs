@@ -4,6 +4,7 @@
 
 use messages::ELSEWHERE;
 
+use commands_core::admission::require_yes_to_trash;
 use commands_core::common::named::{albums_in_use, find_member, find_member_of_any};
 use commands_core::common::password::{own_account, unlock_account, with_password};
 use commands_core::prelude::*;
@@ -55,6 +56,13 @@ impl HandOver {
         Ok((heir, albums.into_iter().map(Album::id).collect(), reply))
     }
 
+    /// The albums whose trash the heir cannot restore yet.
+    fn with_closed_trash(&self, node: &Snapshot) -> Result<Vec<AlbumId>> {
+        let (heir, mut albums, _) = self.plan(node)?;
+        albums.retain(|id| node.engine.album(id).is_some_and(|album| !album.may(&heir, Role::Curator)));
+        Ok(albums)
+    }
+
     async fn sign(self, node: &Handle, password: Secret) -> Result<HandedOver> {
         let (heir, albums, reply) = node.with(move |node| self.plan(node)).await??;
         let root = unlock_account(node, &own_account(node).await?, &password).await?;
@@ -89,6 +97,10 @@ impl Command for HandOver {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let request = self.clone();
+        for id in node.with(move |node| request.with_closed_trash(node)).await?? {
+            Box::pin(require_yes_to_trash(node, Some(id.hex()))).await?;
+        }
         with_password(self.password.clone(), |password| self.clone().sign(node, password)).await
     }
 }

@@ -72,6 +72,11 @@ fn credits_from_every_place_outlast_a_crop_and_a_copy_when_read_back() {
     };
     check("trip", "whole");
 
+    for name in ["scan.tif", "texts.png"] {
+        home.ok(&["save", name, "converted.jpg", "--force"]);
+        assert_eq!(read(&world, "converted.jpg", &["EXIF:Copyright"]), json!([RIGHTS]), "{name}");
+    }
+
     home.ok(&["filter", "*", "crop:0,0,40,40", "--show"]);
     check("trip", "cropped");
 

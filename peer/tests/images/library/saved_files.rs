@@ -1,10 +1,12 @@
 //! A file that leaves is what its name and the album say.
 
+use std::process::Command;
+
 use serde_json::json;
 
 use super::credits::{picture, read};
 use super::{album, exiftool, put, sample};
-use crate::readers::are_installed;
+use crate::readers::{are_installed, output_of};
 use crate::world::World;
 use crate::world::set_ups::refused;
 
@@ -19,9 +21,12 @@ fn a_saved_file_has_the_format_of_its_ending_when_read_back() {
     own.iter().for_each(|name| picture(&world, &format!("in/{name}"), &[]));
     let samples = ["420.heic", "like-a.nef", "h264-rotated.mp4"];
     samples.iter().for_each(|name| put(&world, &format!("in/{name}"), sample(name)));
+    output_of(
+        Command::new("convert").args(["-size", "8x8", "xc:red", "xc:blue"]).arg(world.path("in/clip.gif")),
+    );
     home.ok(&["add-image", "in"]);
 
-    for name in own.iter().chain(&samples[..2]) {
+    for name in own.iter().chain(&samples[..2]).chain(&["clip.gif"]) {
         for (ending, media) in [("jpg", "image/jpeg"), ("png", "image/png"), ("webp", "image/webp")] {
             let path = format!("{name}.{ending}");
             home.ok(&["save", name, &path]);

@@ -65,6 +65,13 @@ fn a_box_counts_for_the_picture_with_and_without_its_location() {
             // The box is there before the file.
             refuses(&home, &format!("add-image kid.jpg --album trip{shown_flag}"), "the album family hides");
             run(&home, &format!("add-image other.jpg --album trip{shown_flag}"));
+
+            // Another program has written a comment into the file.
+            let file = std::fs::read(world.path("kid.jpg")).unwrap();
+            let commented = [&file[..2], b"\xff\xfe\0\x05kid", &file[2..]].concat();
+            std::fs::write(world.path("commented.jpg"), commented).unwrap();
+            refuses(&home, "add-image commented.jpg --album trip", "the album family hides");
+
             run(&home, &format!("add-image kid.jpg --as again.jpg --album family{shown_flag}"));
             assert_eq!(withheld_in(&home, "family"), ["again.jpg"]);
 

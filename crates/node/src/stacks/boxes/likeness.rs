@@ -4,6 +4,7 @@ use crdt::fact::Image;
 use crdt::id::BlobHash;
 use serde::{Deserialize, Serialize};
 
+use super::StackFile;
 use crate::run::Snapshot;
 
 /// The marker after which a JPEG has coded pixels. They never contain these two bytes.
@@ -18,9 +19,8 @@ pub(crate) enum Likeness {
         hash: BlobHash,
         size: (u32, u32),
     },
-    /// A small JPEG has no preview. It keeps its length when its location is removed, since that is overwritten.
+    /// A small JPEG has no preview, so [`Likeness::is_chance`] has to compare the files.
     SmallJpeg {
-        bytes: u64,
         size: (u32, u32),
     },
 }
@@ -34,19 +34,25 @@ impl Likeness {
 
         match entry.preview {
             Some(preview) => Some(Likeness::Preview { hash: preview.hash, size }),
-            None => is_small_jpeg.then_some(Likeness::SmallJpeg { bytes: entry.size, size }),
+            None => is_small_jpeg.then_some(Likeness::SmallJpeg { size }),
         }
     }
 
-    /// Whether two files with this likeness are known to have different pictures. If one is not here, they may have the same.
-    pub(super) fn is_chance(self, node: &Snapshot, one: BlobHash, other: BlobHash) -> bool {
+    /// Whether a file has this likeness by chance, and another picture than the known one.
+    pub(super) fn is_chance(self, node: &Snapshot, known: &StackFile, entry: &Image) -> bool {
+        if !matches!(self, Likeness::SmallJpeg { .. }) {
+            return false;
+        }
         let last_scan = |file: BlobHash| {
             let mut bytes = node.handle.blobs.read(&file.0).ok()?;
             let start = bytes.windows(2).rposition(|pair| pair == START_OF_SCAN)?;
             Some(bytes.split_off(start))
         };
 
-        matches!(self, Likeness::SmallJpeg { .. })
-            && last_scan(one).zip(last_scan(other)).is_some_and(|(one, other)| one != other)
+        match last_scan(known.hash).zip(last_scan(entry.hash)) {
+            Some((one, other)) => one != other,
+            // A file keeps its length when its location is removed, since that is overwritten.
+            None => known.length != Some(entry.size),
+        }
     }
 }

@@ -45,6 +45,8 @@ pub struct BoxedEdit {
 pub struct StackFile {
     pub hash: BlobHash,
     likeness: Option<Likeness>,
+    /// In bytes.
+    length: Option<u64>,
     /// All steps from the edit's original. `None` if it was not made of that, as a RAW or a film.
     pub recipe: Option<String>,
 }
@@ -110,14 +112,14 @@ impl BoxIndex {
     }
 }
 
-/// The mark of an album's notes, and its name.
-type AlbumState = (u64, String);
+/// The mark of an album's notes and its name, and the boxes that it had then.
+type FoundBoxes = ((u64, String), Arc<BoxIndex>);
 
 /// The node's state of all this. Cheap to clone.
 #[derive(Default, Clone)]
 pub(crate) struct BoxStates {
     /// What was found last in each album.
-    by_album: Arc<Mutex<BTreeMap<AlbumId, (AlbumState, Arc<BoxIndex>)>>>,
+    by_album: Arc<Mutex<BTreeMap<AlbumId, FoundBoxes>>>,
     /// Those of the albums that were quit.
     kept: Arc<BoxIndex>,
 }
@@ -146,11 +148,13 @@ impl KnownBoxes {
         let files_with = |likeness| self.0.iter().flat_map(move |index| index.files_with(likeness));
         let mut found: Vec<_> = files_with(Likeness::File(file)).collect();
 
-        if let Some(likeness) = entry.and_then(Likeness::of) {
+        if let Some(entry) = entry
+            && let Some(likeness) = Likeness::of(entry)
+        {
             // A small box may leave the preview as it was, so the very file counts before one that looks like it.
             let lacks_file = |edit: &BoxedEdit| edit.files.iter().all(|known| known.hash != file);
             let alike = files_with(likeness).filter(|(edit, _)| lacks_file(edit));
-            found.extend(alike.filter(|(_, known)| !likeness.is_chance(node, known.hash, file)));
+            found.extend(alike.filter(|(_, known)| !likeness.is_chance(node, known, entry)));
         }
 
         found.retain(|(edit, _)| !edit.is_superseded(node));

@@ -116,8 +116,9 @@ impl Entries<'_> {
         let describe_file = |hash: BlobHash| {
             // An album may have a version without its original.
             let (source, recipe) = self.trace(hash).unwrap_or((hash, String::new()));
-            let likeness = self.image(hash).as_ref().and_then(Likeness::of);
-            StackFile { hash, likeness, recipe: (source == original).then_some(recipe) }
+            let entry = self.image(hash);
+            let (likeness, length) = (entry.as_ref().and_then(Likeness::of), entry.map(|entry| entry.size));
+            StackFile { hash, likeness, length, recipe: (source == original).then_some(recipe) }
         };
         let files = BTreeSet::from_iter(stack.into_iter().chain([photo, original]));
 
