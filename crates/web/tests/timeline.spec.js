@@ -151,9 +151,9 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await undo();
 
   await press(page, "Turn right");
-  await expect(tile(page, "d.jpg").locator("img")).toHaveAttribute("src", /turn=90$/);
+  await expect(tile(page, "d.jpg").locator("img")).toHaveAttribute("src", /turn=90\b/);
   await undo();
-  await expect(tile(page, "d.jpg").locator("img")).not.toHaveAttribute("src", /turn/);
+  await expect(tile(page, "d.jpg").locator("img")).toHaveAttribute("src", /turn=0\b/);
 
   const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
   expect([download.suggestedFilename(), await download.failure()]).toEqual([`${album.name}.zip`, null]);
