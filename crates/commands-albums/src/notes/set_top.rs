@@ -48,8 +48,9 @@ impl Command for SetTop {
         let released = |file| (!stacks.is_beneath(&file)).then(|| elsewhere.withheld_by(file, file))?;
 
         // The yes lifts the boxes of other albums too, so a mere crop must not stand in their place in the question.
-        let uncovered_by =
-            |file| UncoveredPhoto::gravest(edits.uncovered_by_file(&stacks, file).into_iter().chain(released(file)));
+        let uncovered_by = |file| {
+            UncoveredPhoto::gravest(edits.uncovered_by_file(&stacks, file).into_iter().chain(released(file)))
+        };
         Ok(pictures.filter_map(uncovered_by).collect())
     });
     selects_by!(select, harmless);
