@@ -66,6 +66,8 @@ const button = (page, name) => page.getByRole("button", { name, exact: true });
 test("no view keeps a face that is hidden, or a box that is lifted @desktop", async ({ page, open, newPage, newAlbum, alice, bob, consoleErrors }) => {
   // A list that is a moment old asks for a picture that the album no longer shows.
   consoleErrors.allow(/status of 404 .*\/large\//);
+  // The TV looks for the picture that it had chosen.
+  consoleErrors.allow(/status of 404 .*\/position\//);
   const album = await newAlbum({ photos: [{ name: "hills.jpg", picture: 3 }], files: [makeKid()], members: { bob: "contributor" } });
   for (const line of ["set-cover kid.jpg", "name-person Ann kid.jpg --box 0.4,0.35,0.2,0.3", "filter kid.jpg contrast:5 --as early.jpg", "remove-image early.jpg", "stage open kid.jpg"]) {
     await album.run(alice, ...line.split(" "));

@@ -319,7 +319,7 @@ test("a vault's secret is shared from its menu, and then each newcomer is asked 
   await press(form, "Show the code");
   await press(question, "Cancel");
   await expect(form.getByRole("alert")).toContainText("Nothing was shared.");
-  expect((await owner.run("household")).people).toEqual([]);
+  expect((await owner.run("household")).people.map(({ name }) => name)).toEqual([owner.name]);
 
   await press(form, "Show the code");
   await press(question, "Let them in anyway");

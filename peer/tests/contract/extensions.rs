@@ -33,7 +33,7 @@ fn every_misleading_name_gets_a_warning_and_no_true_one() {
         ("filter c.bmp sepia --separate --as own.jpg", "own.jpg is in the format WebP"),
         ("add d.bmp --as d.png", "d.png is in the format BMP"),
         ("rename-image d.png e.png", "e.png is in the format BMP"),
-        ("save a.bmp out.png", "out.png is in the format BMP"),
+        ("save a.bmp out.png --original", "out.png is in the format BMP"),
         ("save a.bmp out.pdf", "out.pdf is in the format BMP; rename it to "),
         ("save brown.png saved/ --original", "brown.png is in the format WebP"),
         ("save a.bmp c.bmp both.zip", "both.zip is a folder"),
@@ -49,13 +49,14 @@ fn every_misleading_name_gets_a_warning_and_no_true_one() {
     for line in [
         "filter a.bmp invert --as dark.webp",
         "save a.bmp true.BMP",
+        "save a.bmp converted.png",
         "save a.bmp St.Peter",
         "export --zip true.zip",
     ] {
         let notes = notes_of(&alice, line);
         assert!(!notes.contains("extension"), "{line}: {notes}");
     }
-    assert_eq!(alice.json(&["save", "a.bmp", "json.jpg"])["wrong_extension"]["format"], "BMP");
+    assert_eq!(alice.json(&["save", "a.bmp", "json.jpg", "--original"])["wrong_extension"]["format"], "BMP");
 }
 
 #[test]
@@ -65,7 +66,7 @@ fn the_offered_commands_convert_the_file_and_correct_the_name() {
     let _peer = alice.up(&[]);
     let read = |name: &str| std::fs::read(world.path(name)).unwrap();
 
-    let notes = notes_of(&alice, "save a.bmp out.png");
+    let notes = notes_of(&alice, "save a.bmp out.png --original");
     notes_of(&alice, offer(&notes, "preview", " converts"));
     assert!(read("out.png").starts_with(b"\x89PNG"));
 

@@ -1,7 +1,8 @@
 //! Checks that a file has the format which the extension of its typed name promises.
 //!
-//! Neither an entry of an album nor a saved file is ever converted to fit its name. Other members verify a version in the format
-//! that its original implies, and `save` writes exact copies. So the reply says what the file really is, and how to convert it.
+//! An entry of an album is never converted to fit its name, since other members verify a version in the format that its original
+//! implies. `save` converts only to JPEG, PNG and WebP, and not with `--original`. In all other cases the reply says what the file
+//! really is, and how to convert it.
 //! `apply`, `preview` and `compare` need no check, because they choose the format by the extension.
 
 use std::io::Read as _;

@@ -160,8 +160,8 @@ fn sidecars_fill_gaps_in_one_command_and_never_replace_what_members_wrote() {
     }
     let look = || known(&home, &["caption", "tags", "stars", "taken", "turn"]);
     let first = look();
-    assert_eq!(first["a.bmp"], json!(["first", ["2019", "Rome", "SEA", "lib"], 3, null, null]));
-    assert_eq!(first["B.BMP"], json!(["second", ["2019", "Rome", "SEA", "lib"], 5, null, null]));
+    assert_eq!(first["a.bmp"], json!(["first", ["2019", "Rome", "lib", "sea"], 3, null, null]));
+    assert_eq!(first["B.BMP"], json!(["second", ["2019", "Rome", "lib", "sea"], 5, null, null]));
     assert_eq!(first["raw.nef"], json!([null, ["lib"], null, "1965-01-01T00:00:00", 180]));
 
     home.ok(&["undo"]);

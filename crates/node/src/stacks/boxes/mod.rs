@@ -2,7 +2,7 @@
 //!
 //! A box counts as long as the edit that has it is the last choice for its photo. Removing the photo, purging it, deleting its album
 //! or handing that over takes no choice back, so `reading` finds the box in the album's history. Only quitting ends that history, and
-//! `kept` then stores the boxes. A file without its location has another hash, so pictures are also known by their [`Likeness`].
+//! `kept` then stores the boxes. A file without its location has another hash, so pictures are also known by their `Likeness`.
 
 pub(crate) mod kept;
 mod likeness;
