@@ -2,7 +2,7 @@
 
 import { remindOfWords } from "./account/reminder.js";
 import { show as showAll } from "./all/view.js";
-import { albumApi, ApiError, home } from "./core/api.js";
+import { albumApi, ApiError, askQuestionsWith, home } from "./core/api.js";
 import { interrupt } from "./core/dialogs.js";
 import { button, emptyState, fill, h, isTyping } from "./core/dom.js";
 import { changesPictures, renewPictures } from "./core/editions.js";
@@ -15,6 +15,7 @@ import { hideAlbumTabs, showAlbumTabs, showNavigation } from "./core/navigation.
 import { followNews, isAbout, keepCurrent, onNews, onReconnect } from "./core/news.js";
 import { tellNews } from "./core/news_toasts.js";
 import { ALBUM_PLACES, HOME_PLACES, addressOf } from "./core/places.js";
+import { askUser } from "./core/questions.js";
 import { addressParts, go } from "./core/router.js";
 import { keepScrollPosition } from "./core/scroll_position.js";
 import { clean } from "./core/text.js";
@@ -179,6 +180,7 @@ addEventListener("keydown", (event) => {
   event.preventDefault();
 });
 
+askQuestionsWith(askUser);
 recogniseFailuresBy(knownFailure);
 show();
 followNews();

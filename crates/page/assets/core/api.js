@@ -1,16 +1,21 @@
 // Requests to the program that serves the page.
 
-import { confirmAdmitting } from "./admitting.js";
-import { confirmCredentials } from "./credentials.js";
 import { editionQuery } from "./editions.js";
-import { confirmFeeders } from "./feeders.js";
 import { t } from "./language.js";
 import { learnNames } from "./names.js";
-import { confirmUncovering } from "./uncovering.js";
 
 /** @import { Commands, Reply, Routes } from "./types.js" */
 /** @typedef {Record<string, string | number | boolean | null | undefined>} Query Null values are left out. */
 /** @typedef {{onProgress?: (progress: import("./types.js").Progress) => unknown, signal?: AbortSignal, confirmSharing?: () => Promise<boolean>}} PostOptions */
+/** @typedef {(question: any, loadFeeders: () => Promise<any>, confirmSharing?: () => Promise<boolean>) => Promise<boolean>} AskUser */
+
+/** @type {AskUser} A page that cannot ask agrees to nothing. */
+let askUser = async () => false;
+
+/** @param {AskUser} ask */
+export function askQuestionsWith(ask) {
+  askUser = ask;
+}
 
 /**
  * A request that failed. `code` is that of the node's failure, or one of the page's own: `stopped` (by the request's signal),
@@ -193,16 +198,10 @@ export class Api {
    */
   async #post(path, json, options = {}) {
     const reply = await this.#postOnce(path, json, options);
-    const { agreed, uncovered, doubts, credentials } = reply ?? {};
+    const { agreed, uncovered } = reply ?? {};
     if (!agreed) return reply;
 
-    const { confirmSharing = async () => confirmFeeders(await this.run("feeders")) } = options;
-    let confirm = confirmSharing;
-    if (uncovered.length) confirm = () => confirmUncovering(uncovered);
-    else if (doubts?.length) confirm = () => confirmAdmitting(doubts);
-    else if (credentials) confirm = () => confirmCredentials(credentials);
-
-    const isYes = await confirm();
+    const isYes = await askUser(reply, () => this.run("feeders"), options.confirmSharing);
     if (!isYes) throw new ApiError({ code: "stopped", message: uncovered.length ? t("Nothing was changed.") : t("Nothing was shared.") });
     return this.#post(path, Object.assign({}, json, { agreed }), options);
   }
