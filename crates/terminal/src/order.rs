@@ -17,7 +17,22 @@ static COLLATOR: LazyLock<CollatorBorrowed<'static>> = LazyLock::new(|| {
 
 /// Only identical names are equal, so that a list has one order.
 pub fn compare_names(one: &str, other: &str) -> Ordering {
-    COLLATOR.compare(one, other).then_with(|| one.cmp(other))
+    by_first_number(one, other).unwrap_or_else(|| COLLATOR.compare(one, other).then_with(|| one.cmp(other)))
+}
+
+/// The order of two names whose first difference is a number. Cameras give such names, and the collator is slow with numbers.
+fn by_first_number(one: &str, other: &str) -> Option<Ordering> {
+    if !(one.is_ascii() && other.is_ascii()) {
+        return None;
+    }
+    let common_len = one.bytes().zip(other.bytes()).take_while(|(one, other)| one == other).count();
+    let start = one[..common_len].trim_end_matches(|c: char| c.is_ascii_digit()).len();
+
+    let number_in = |name: &str| {
+        let digit_count = name[start..].bytes().take_while(u8::is_ascii_digit).count();
+        name[start..start + digit_count].parse::<u64>().ok()
+    };
+    Some(number_in(one)?.cmp(&number_in(other)?)).filter(|order| order.is_ne())
 }
 
 /// Compares the names of the folders, and then those of the files.
@@ -57,6 +72,19 @@ mod tests {
 
         for pair in names.windows(2) {
             assert_eq!(compare_names(pair[0], pair[1]), Ordering::Less, "{pair:?}");
+        }
+    }
+
+    #[test]
+    fn the_short_way_for_numbers_agrees_with_the_collator() {
+        let parts = ["", "0", "00", "1", "2", "10", "a", "B", "_", ".", " ", "é", "99999999999999999999"];
+        let names: Vec<String> = parts.iter().flat_map(|a| parts.map(|b| format!("x{a}{b}.jpg"))).collect();
+
+        for one in &names {
+            for other in &names {
+                let expected = COLLATOR.compare(one, other).then_with(|| one.cmp(other));
+                assert_eq!(compare_names(one, other), expected, "{one} and {other}");
+            }
         }
     }
 
