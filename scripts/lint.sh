@@ -38,14 +38,14 @@ case "${1:-}" in
     needs "$tools/eslint"
     files '*.js' | xargs "$tools/eslint" --config scripts/lint/eslint.config.js --max-warnings 0
     node scripts/lint/texts.js
-    python3 scripts/lint/reply_types.py >crates/page/replies.ts
+    python3 scripts/lint/reply_types.py >crates/ui/gallery-page/replies.ts
     # tsc also reads the older files that new ones import; what it says of those is dropped. It has no types for what node runs.
     complaints="$(files '*.js' | grep -v -e /tests/ -e lint/texts.js -e /assets/tv/ |
       xargs "$tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2022 --module preserve |
       grep -v '^ ' | grep -vFf scripts/lint/unlinted.txt || true)"
     [ -z "$complaints" ] || { echo "$complaints"; exit 1; }
     # The page of a television may use only the library of ES5.
-    "$tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2015 --lib es5,dom crates/page/assets/tv/*.js
+    "$tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2015 --lib es5,dom crates/ui/gallery-page/assets/tv/*.js
     ;;
   workflows)
     needs actionlint
@@ -68,12 +68,12 @@ case "${1:-}" in
     features() { cargo tree --locked -p "$1" -e normal,no-proc-macro --prefix none -f '{p} {f}' | sed 's/ (\*)$//' | sort -u; }
     of_both="$(features calotype && features calotype-lab)"
     unequal="$(sort -u <<<"$of_both" | awk '{ k = $1 " " $2 } k in seen { print seen[k]; print } { seen[k] = $0 }')"
-    [ -z "$unequal" ] || { printf 'these would be built twice; add their features to crates/features:\n%s\n' "$unequal"; exit 1; }
+    [ -z "$unequal" ] || { printf 'these would be built twice; add their features to crates/base/workspace-hack:\n%s\n' "$unequal"; exit 1; }
 
     # If tests turned on a further feature, `cargo test` would build that crate again after `cargo run`, and all above it.
     units() { cargo tree --locked --prefix none -f '{p} {f}' "$@" | sed 's/ (\*)$//' | sort -u; }
     changed="$(comm -23 <(units -p calotype -e normal,build) <(units --workspace -e normal,build,dev))"
-    [ -z "$changed" ] || { printf 'tests give these other features; add those to crates/features:\n%s\n' "$changed"; exit 1; }
+    [ -z "$changed" ] || { printf 'tests give these other features; add those to crates/base/workspace-hack:\n%s\n' "$changed"; exit 1; }
 
     needs cargo-deny
     cargo deny --workspace --locked --log-level error check licenses sources

@@ -20,7 +20,7 @@ QUICK=(--config=.config/checked.toml --config=profile.dev.codegen-units=64 --loc
 # Every package gets the features of the whole workspace, or each would build the dependencies anew. That flag is unstable:
 # https://doc.rust-lang.org/cargo/reference/unstable.html#feature-unification
 export RUSTC_BOOTSTRAP=1 CARGO_UNSTABLE_FEATURE_UNIFICATION=true CARGO_RESOLVER_FEATURE_UNIFICATION=workspace
-for pure in codec crdt engine filters vault; do QUICK+=("--config=profile.dev.package.$pure.opt-level=1"); done
+for pure in codec crdt engine filters vault-format; do QUICK+=("--config=profile.dev.package.$pure.opt-level=1"); done
 
 # Brings the copy up to the tree: tracked files as they are now. Others keep their times, so that cargo keeps their builds.
 copy_tree() {

@@ -125,9 +125,9 @@ documents() {
   done
   install -D -m 644 -t "$1/internals" docs/internals/{glossary,defences,media,platforms}.md
   install -D -m 644 -t "$1/pictures" docs/pictures/*
-  install -m 644 crates/painting/weights/README.md "$1/networks.md"
-  install -m 644 crates/find/places/README.md "$1/places.md"
-  install -m 644 crates/page/assets/map/README.md "$1/map.md"
+  install -m 644 crates/media/painting/weights/README.md "$1/networks.md"
+  install -m 644 crates/features/search/find/places/README.md "$1/places.md"
+  install -m 644 crates/ui/gallery-page/assets/map/README.md "$1/map.md"
   libraries >"$1/libraries"
 }
 
@@ -140,13 +140,13 @@ unix_tree() {
     install -m 755 "$programs/calotype-lab" "$tree/bin"
     install -D -m 755 -t "$tree/share/calotype" lab/algorithms/stable_diffusion.py
     install -D -m 644 -t "$tree/lib/systemd/user" scripts/package/calotype.service
-    install -D -m 644 -t "$tree/share/applications" crates/launcher/files/calotype.desktop
-    install -D -m 644 crates/page/assets/icon.svg "$tree/share/icons/hicolor/scalable/apps/calotype.svg"
+    install -D -m 644 -t "$tree/share/applications" crates/ui/launcher/files/calotype.desktop
+    install -D -m 644 crates/ui/gallery-page/assets/icon.svg "$tree/share/icons/hicolor/scalable/apps/calotype.svg"
   else
     local app="$tree/Applications/calotype.app/Contents"
-    install -D -m 644 -t "$app" crates/launcher/files/Info.plist
-    install -D -m 644 -t "$app/Resources" crates/launcher/files/calotype.icns
-    install -D -m 755 -t "$app/MacOS" crates/launcher/files/open-gallery
+    install -D -m 644 -t "$app" crates/ui/launcher/files/Info.plist
+    install -D -m 644 -t "$app/Resources" crates/ui/launcher/files/calotype.icns
+    install -D -m 755 -t "$app/MacOS" crates/ui/launcher/files/open-gallery
   fi
   [ "$target" != "$host" ] || strip --remove-section=.comment --remove-section=.note "$tree"/bin/*
   "$native" man "$tree/share/man/man1" >/dev/null

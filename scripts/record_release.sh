@@ -45,7 +45,7 @@ lab=lab/tests/released
 last_lab="$(git log --diff-filter=A --format= --name-only -- "$lab/*/calls.txt" | sed -n 1p | xargs -r dirname)"
 if [ "${LAB:-}" != 1 ]; then
   echo "The lab is not recorded. Run this again with LAB=1 if a route or a table has changed in:"
-  echo "  git diff $(basename "$last_lab") $commit -- lab/src crates/jobs/src"
+  echo "  git diff $(basename "$last_lab") $commit -- lab/src crates/lab/jobs/src"
   exit
 fi
 if [ ! -e "$lab/$commit" ]; then

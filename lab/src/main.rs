@@ -45,7 +45,7 @@ use std::process::ExitCode;
 use clap::{Parser, Subcommand};
 use error::Result;
 // It has no code, and only chooses the features of other crates. Cargo would warn that it is unused.
-use features as _;
+use workspace_hack as _;
 
 /// Filter pictures and take songs apart, on one or many machines
 ///

@@ -10,11 +10,11 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use commands::api::{
+use cli::api::{
     AddClassic, AddUser, CreateAlbum, EnterAlbum, GetImages, Images, Invite, InviteCode, Join, NameKind,
     NameList, Names, News, RateImage, Reply, Request, SelectFlags, Sort, Sync, Watch,
 };
-use commands::control::lines::Event;
+use cli::control::lines::Event;
 
 #[path = "../tests/world/socket.rs"]
 mod socket;

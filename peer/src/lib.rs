@@ -6,4 +6,4 @@
 pub mod doors;
 
 // It has no code, and only chooses the features of other crates. Cargo would warn that it is unused.
-use features as _;
+use workspace_hack as _;

@@ -1,12 +1,12 @@
 #!/usr/bin/env python3
-"""Writes crates/painting/weights from the ONNX files that its README names, and what onnxruntime makes of a small picture
+"""Writes crates/media/painting/weights from the ONNX files that its README names, and what onnxruntime makes of a small picture
 for the tests. Needs numpy, onnx and onnxruntime.
 
     scripts/assets/painting_weights.py FOLDER_WITH_ONNX_FILES
 
 Weights become integers. Each output channel has a scale of its own, as large as lets no sum of products leave 32 bits whatever
 the picture is; the normalisation that follows takes the scale out again. What a file holds, little-endian, is said in
-crates/painting/src/weights.rs.
+crates/media/painting/src/weights.rs.
 """
 
 import sys
@@ -16,7 +16,7 @@ import numpy as np
 import onnx
 from onnx import numpy_helper
 
-OUT = Path(__file__).parent.parent.parent / "crates/painting/weights"
+OUT = Path(__file__).parent.parent.parent / "crates/media/painting/weights"
 # The samples of a picture reach this, and so does what a layer hands on.
 TOP = 32767
 # What a layer hands on has this for 1.
@@ -88,7 +88,7 @@ def any_style(folder):
 
 
 def graph(folder, name, to, kind):
-    """A network as a list of steps, each with the steps that it reads: crates/painting/src/graph.rs runs it."""
+    """A network as a list of steps, each with the steps that it reads: crates/media/painting/src/graph.rs runs it."""
     model = onnx.load(folder / name).graph
     found = {it.name: numpy_helper.to_array(it) for it in model.initializer}
     # Tensors are (row, column, channel) there, so what only changes the shape is left out.
@@ -130,7 +130,7 @@ def graph(folder, name, to, kind):
 
 
 def picture(width, height):
-    """As in crates/painting/tests/reference.rs."""
+    """As in crates/media/painting/tests/reference.rs."""
     y, x = np.mgrid[0:height, 0:width]
     disc = ((x - 20) ** 2 + (y - 25) ** 2 < 200) * 120
     return np.stack([x * 4, y * 5, disc + (x ^ y) % 100], 2).astype(np.float32) / 255

@@ -3,8 +3,8 @@
 #
 #   scripts/assets/picture_gallery.sh [NAME…]     all of them, or those named, such as: editor tv
 #
-# The scenes are in crates/web/tests/manual_pictures.js. CALOTYPE names the program; else it is that of the last dev build.
-# Needs Linux, chromium (or CHROMIUM=…), cwebp, and `npm ci --prefix crates/web/tests`.
+# The scenes are in crates/ui/gallery-server/tests/manual_pictures.js. CALOTYPE names the program; else it is that of the last dev build.
+# Needs Linux, chromium (or CHROMIUM=…), cwebp, and `npm ci --prefix crates/ui/gallery-server/tests`.
 set -euo pipefail
 root="$(cd "$(dirname "$0")/../.." && pwd)"
 
@@ -23,4 +23,4 @@ CALOTYPE="${CALOTYPE:-${CARGO_TARGET_DIR:-$root/target}/debug/calotype}"
 
 # With an empty environment the demo finds no settings of the user, and no desktop to open a browser on.
 env -i PATH="$PATH" HOME="$TMPDIR" TMPDIR="$TMPDIR" TZ=UTC LANG=C.UTF-8 CHROMIUM="$CHROMIUM" CALOTYPE="$CALOTYPE" \
-  CALOTYPE_NO_DESKTOP=1 CALOTYPE_NO_PORT_MAPPING=1 node "$root/crates/web/tests/manual_pictures.js" "$@"
+  CALOTYPE_NO_DESKTOP=1 CALOTYPE_NO_PORT_MAPPING=1 node "$root/crates/ui/gallery-server/tests/manual_pictures.js" "$@"

@@ -2,7 +2,7 @@
 
 It needs fluidsynth, NumPy, SciPy, soundfile, PyTorch and onnx. Songs are made by scripts/lib/songs.py and sound by the soundfonts in turn. Of each part the
 energy in bands is kept in FOLDER; each step mixes parts of different songs, louder, softer or brighter. Training goes on from FOLDER/rest.onnx, or else from the network in
-crates/sound/models, and writes FOLDER/rest.onnx. MINUTES is for learning alone; 0 measures what is there.
+crates/lab/sound/models, and writes FOLDER/rest.onnx. MINUTES is for learning alone; 0 measures what is there.
 """
 
 import pathlib
@@ -24,8 +24,8 @@ WINDOW, HOP, SECONDS, FRAMES = 4096, 1024, 12, 512
 # What a step learns from: so many pieces of so many spectra.
 CLIPS, CLIP = 16, 128
 PARTS = ["drums", "bass", "other"]
-# As in crates/sound/src/separate/bands.rs.
-EDGES = np.array([int(edge) for edge in (ROOT / "../crates/sound/src/separate/bands.rs").read_text().split("= [")[1].split("]")[0].replace(",", " ").split()])
+# As in crates/lab/sound/src/separate/bands.rs.
+EDGES = np.array([int(edge) for edge in (ROOT / "../crates/lab/sound/src/separate/bands.rs").read_text().split("= [")[1].split("]")[0].replace(",", " ").split()])
 BANDS = len(EDGES) - 1
 SIZES = torch.from_numpy(np.diff(EDGES)).float()
 
@@ -73,7 +73,7 @@ class Network(torch.nn.Module):
 
 
 def loudness(energy):
-    """As in crates/sound/src/separate/bands.rs; clips × bands × frames."""
+    """As in crates/lab/sound/src/separate/bands.rs; clips × bands × frames."""
     return torch.log10(torch.sqrt(energy * 2 * SIZES[:, None]) / 1024 + 1e-4)
 
 
@@ -155,7 +155,7 @@ def main():
     folder, count, minutes, fonts = pathlib.Path(sys.argv[1]), int(sys.argv[2]), float(sys.argv[3]), sys.argv[4:]
     folder.mkdir(parents=True, exist_ok=True)
     network, out = Network(), folder / "rest.onnx"
-    load(network, out if out.exists() else ROOT / "../crates/sound/models/rest.onnx")
+    load(network, out if out.exists() else ROOT / "../crates/lab/sound/models/rest.onnx")
     data = torch.stack([prepare(folder, seed, fonts[seed % len(fonts)]) for seed in range(count)])
     held = max(1, count // 10)
 

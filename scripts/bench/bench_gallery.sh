@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures the gallery's page in Chromium, and prints each figure beside its goal. CALOTYPE is the program; it needs namespaces,
-# chromium, and `npm ci --prefix crates/web/tests`.
+# chromium, and `npm ci --prefix crates/ui/gallery-server/tests`.
 #
 #   bench_gallery.sh [PHOTOS [ALBUMS]]   photos of twenty years: 100,000 in ten albums unless told. Of several it measures All photos
 #
@@ -16,7 +16,7 @@ cd "$(dirname "$0")/../.."
 source scripts/lib/machines.sh
 
 CHROMIUM="$(command -v "${CHROMIUM:-chromium}")" || skip "no chromium here"
-[ -d crates/web/tests/node_modules ] || skip "no Playwright here: npm ci --prefix crates/web/tests"
+[ -d crates/ui/gallery-server/tests/node_modules ] || skip "no Playwright here: npm ci --prefix crates/ui/gallery-server/tests"
 # shellcheck disable=SC2034 # read by lib/large_album.sh
 kept="${BENCH_HOME:-$WORLD/kept}"
 export CHROMIUM
@@ -30,4 +30,4 @@ has_link() { grep -qs '"url"' "$WORLD/gallery.json"; }
 until_true "the gallery gives a link" has_link
 # The reminder of the recovery words would lie where the finger scrolls.
 touch "$kept/home/gallery/words-kept"
-node crates/web/tests/benchmark.js "$(text url <"$WORLD/gallery.json")" || fail "a goal was missed"
+node crates/ui/gallery-server/tests/benchmark.js "$(text url <"$WORLD/gallery.json")" || fail "a goal was missed"

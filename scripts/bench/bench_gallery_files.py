@@ -40,7 +40,7 @@ from beside import (
 from loopback import Peers
 from syncthing import until
 
-# As in crates/page/assets/upload/sending.js and fingerprint.js.
+# As in crates/ui/gallery-page/assets/upload/sending.js and fingerprint.js.
 GROUP_FILES, FILES_AT_ONCE, PIECE_BYTES, BLOCK_BYTES = 32, 2, 4 << 20, 1 << 20
 
 

@@ -4,7 +4,7 @@ FOLDER has real HEICs of 12 megapixels; the test folders of pillow_heif and of I
 files are copies of these that differ in a few bytes behind their pictures. The phone's JPEGs are those in FOLDER, or else the HEICs
 as JPEGs of quality 92.
 
-It needs heif-convert, vipsthumbnail, rclone, chromium, `npm ci --prefix crates/web/tests`, and room for three times the JPEGs.
+It needs heif-convert, vipsthumbnail, rclone, chromium, `npm ci --prefix crates/ui/gallery-server/tests`, and room for three times the JPEGs.
 It ends with 1 if a goal is missed by more than a tenth.
 
 `vipsthumbnail` is given 512 pixels, the size of calotype's previews. The comparison is fair only if no file contains a larger
@@ -115,7 +115,7 @@ def measure_viewer(peers: Peers, heics: list[Path], _options: argparse.Namespace
         try:
             assert gallery.stdout
             link = json.loads(gallery.stdout.readline())["url"]
-            script = ROOT / "crates/web/tests/benchmark_viewer.js"
+            script = ROOT / "crates/ui/gallery-server/tests/benchmark_viewer.js"
             browser = shutil.which(os.environ.get("CHROMIUM", "chromium"))
             assert browser, "chromium is not installed"
             times = json.loads(subprocess.check_output(["node", script, link, browser]))

@@ -26,7 +26,7 @@ from loopback import Peers
 ENTRIES_IN_ALBUM = 100
 # These albums also have the photo `shared.jpg`.
 SHARING = ["album-0", "album-1", "album-2"]
-# As in crates/page/assets/timeline/tiles.js.
+# As in crates/ui/gallery-page/assets/timeline/tiles.js.
 TILES_IN_PAGE = 100
 # The same rating again would write nothing.
 STARS = itertools.cycle(range(1, 6))

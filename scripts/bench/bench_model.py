@@ -25,7 +25,7 @@ from subprocess import PIPE, Popen
 from loopback import Peers
 
 EDITION = "siglip-base-patch16-224"
-GRAPH = Path(__file__).parent.parent.parent / "crates/models/siglip" / "reference" / "siglip-vision.onnx"
+GRAPH = Path(__file__).parent.parent.parent / "crates/features/search/models/siglip" / "reference" / "siglip-vision.onnx"
 # `search` takes a word that names a member for that member, so this one must be in no caption.
 USER = "benchmarker"
 TIMED_PICTURES = 40
@@ -62,7 +62,7 @@ def compare_times(program: Path, cache: Path, photos: list[Path]) -> bool:
     processors = os.sched_getaffinity(0)
     os.sched_setaffinity(0, {min(processors)})
     ours, theirs, cosines = [], [], []
-    # crates/models/runner/src/wire.rs describes what is said to this process.
+    # crates/features/search/models/runner/src/wire.rs describes what is said to this process.
     with Popen([program, "--run-model", "pictures", EDITION, cache], stdin=PIPE, stdout=PIPE) as model:
         assert model.stdin and model.stdout
         for photo in photos[:1] + photos:

@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Prints how long a style takes beside onnxruntime with the same weights, for docs/internals/performance.md. Arguments: a folder with
-# style_full.onnx and style_fixed.onnx (crates/painting/weights/README.md says where they are from), and rounds (9).
+# style_full.onnx and style_fixed.onnx (crates/media/painting/weights/README.md says where they are from), and rounds (9).
 # onnxruntime is reached through Python: PYTHON names one that has it, numpy and Pillow (python3).
 set -euo pipefail
 cd "$(dirname "$0")/../.."

@@ -36,7 +36,7 @@ These commands have no reply in JSON: {", ".join(f"`{command}`" for command in W
 JSON_CALL = re.compile(r"^\$ (?P<call>[^\n]*?)(?: --json)?\n(?P<reply>\{\n.*?\n\})$", re.MULTILINE | re.DOTALL)
 
 # The walk cannot make these commands succeed, since they need another computer, a server or a model. Each has a made-up reply.
-MADE_UP_REPLIES = ROOT / "crates/commands/src/ui/snapshots/commands__ui__goldens__replies_as_json.snap"
+MADE_UP_REPLIES = ROOT / "crates/ui/cli/src/ui/snapshots/cli__ui__goldens__replies_as_json.snap"
 MADE_UP_NAMES = {
     "approve-device": "approved",
     "connect": "connected",

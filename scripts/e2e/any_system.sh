@@ -7,7 +7,7 @@ program="${1:?usage: any_system.sh PROGRAM}"
 work="$(mktemp -d)"
 # The built-in central ends a little later, and Windows removes no file that is open.
 trap 'cd / && rm -rf "$work" 2>/dev/null || true' EXIT
-cp "$(dirname "$0")/../../crates/codec/tests/media/420.heic" "$work/photo.heic"
+cp "$(dirname "$0")/../../crates/media/codec/tests/media/420.heic" "$work/photo.heic"
 # Relative paths are the same on all systems.
 cd "$work"
 export CALOTYPE_CENTRAL=embedded CALOTYPE_CENTRAL_DIR=central

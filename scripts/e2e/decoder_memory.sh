@@ -7,7 +7,7 @@ set -euo pipefail
 question="$(mktemp)"
 trap 'rm "$question"' EXIT
 
-# The question for the pixels, the file, and the byte that lets it decode: see crates/decoder/src/wire.
+# The question for the pixels, the file, and the byte that lets it decode: see crates/media/decoder/src/wire.
 python3 - >"$question" <<'PYTHON'
 import struct, sys, zlib
 def chunk(kind, body): return struct.pack(">I", len(body)) + kind + body + struct.pack(">I", zlib.crc32(kind + body))

@@ -46,7 +46,7 @@ DPI = 600
 EDITED = {"camera.jpg": "camera.jpg", "bare.jpg": "bare.jpg", "scan.png": "scan.png", "film.tif": "film.png", "deep.png": "deep.png"}
 # CROP in the pixels of each of them, once it is turned by 90 degrees. Only camera.jpg stands upright before that.
 TURNED_CROPS = {name: "crop:56,8,32,48" if name == "camera.jpg" else "crop:24,8,32,48" for name in EDITED}
-MEDIA = Path(__file__).resolve().parents[2] / "crates/codec/tests/media"
+MEDIA = Path(__file__).resolve().parents[2] / "crates/media/codec/tests/media"
 # The date and the place that the files state, and those that a member sets.
 SCANNED, SYDNEY = "2024:01:01 10:00:00", (-33.8568, 151.2153)
 TAKEN, LIMA = "1974:08:17 10:00:00", (-12.0464, -77.0428)

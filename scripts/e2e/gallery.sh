@@ -1,17 +1,17 @@
 #!/usr/bin/env bash
-# The gallery in a real browser: the specs in crates/web/tests, at the sizes of a desktop and of a phone.
+# The gallery in a real browser: the specs in crates/ui/gallery-server/tests, at the sizes of a desktop and of a phone.
 #
 #   scripts/e2e/gallery.sh [WORDS FOR PLAYWRIGHT]     such as: viewer --project phone -g zoom
 #
 #   CALOTYPE=FILE   the program; calotype-lab is beside it, or CALOTYPE_LAB names it
 #   ENGINE=NAME     firefox or webkit, in place of chromium
-#   ASSETS=DIR      takes the page's files from there, so that a change of them needs no build: crates/page/assets
+#   ASSETS=DIR      takes the page's files from there, so that a change of them needs no build: crates/ui/gallery-page/assets
 #   SHOTS=DIR       leaves screenshots there, light and dark
 #   PHOTOS=DIR      shows these JPEGs instead of painted ones
 #   STEP_SECONDS=N  lets a step fail after N seconds in place of 120, while a spec is being written
 #   KEEP=yes        leaves the homes and their logs
 #
-# Needs chromium (or CHROMIUM=…), ffmpeg, exiftool, and `npm ci --prefix crates/web/tests`. What a failed test saw is in target-browser/.
+# Needs chromium (or CHROMIUM=…), ffmpeg, exiftool, and `npm ci --prefix crates/ui/gallery-server/tests`. What a failed test saw is in target-browser/.
 set -euo pipefail
 root="$(cd "$(dirname "$0")/../.." && pwd)"
 source "$root/scripts/lib/skip.sh"
@@ -48,13 +48,13 @@ esac
 for tool in node ffmpeg exiftool; do
   command -v "$tool" >/dev/null || skip "no $tool here"
 done
-playwright="$root/crates/web/tests/node_modules/.bin/playwright"
-[ -x "$playwright" ] || skip "no Playwright here: npm ci --prefix crates/web/tests"
+playwright="$root/crates/ui/gallery-server/tests/node_modules/.bin/playwright"
+[ -x "$playwright" ] || skip "no Playwright here: npm ci --prefix crates/ui/gallery-server/tests"
 export CHROMIUM FIREFOX CALOTYPE="${CALOTYPE:-${CARGO_TARGET_DIR:-$root/target}/debug/calotype}"
 [ -x "$CALOTYPE" ] || { echo "no program at $CALOTYPE: cargo build, or set CALOTYPE" >&2; exit 2; }
 for name in CALOTYPE ASSETS SHOTS PHOTOS; do
   [ -z "${!name:-}" ] || export "$name=$(realpath -m "${!name}")"
 done
 
-"$playwright" test --config "$root/crates/web/tests" "$@"
+"$playwright" test --config "$root/crates/ui/gallery-server/tests" "$@"
 [ -n "${CALOTYPE_TEST_LAN:-}" ] || skip "no network namespaces here: no phone was paired"

@@ -15,7 +15,7 @@ album() { as "$1" --no-sync get-metadata >"$WORLD/$2.json"; }
 same_digest() { [ "$(digest alice)" = "$(digest bob)" ]; }
 
 say "alice brings a library of $FILES files"
-library make "$WORLD/library" "$FILES" crates/codec/tests/media >"$WORLD/expected.json"
+library make "$WORLD/library" "$FILES" crates/media/codec/tests/media >"$WORLD/expected.json"
 join_world alice
 join_world bob
 does alice create-album years

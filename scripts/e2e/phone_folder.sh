@@ -7,7 +7,7 @@ cd "$(dirname "$0")/../.."
 FILES="${FILES:-1500}"
 
 say "a folder of $FILES photos and videos"
-python3 - crates/codec/tests/media "$WORLD/phone" "$FILES" <<'PY'
+python3 - crates/media/codec/tests/media "$WORLD/phone" "$FILES" <<'PY'
 import pathlib, struct, sys, zlib
 
 samples, target, files = pathlib.Path(sys.argv[1]), pathlib.Path(sys.argv[2]), int(sys.argv[3])

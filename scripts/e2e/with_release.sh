@@ -173,9 +173,9 @@ versions() {
 
 # late_preview USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 late_preview() {
-  old does "$2" add-image crates/codec/tests/media/h264-rotated.mp4
+  old does "$2" add-image crates/media/codec/tests/media/h264-rotated.mp4
   meet new "$1" old "$2"
-  new does "$1" add-image crates/codec/tests/media/h264-rotated.mp4
+  new does "$1" add-image crates/media/codec/tests/media/h264-rotated.mp4
   meet new "$1" old "$2"
   new as "$1" show h264-rotated.mp4 | grep -q '"preview":true' || fail "the film has no preview"
 

@@ -109,7 +109,7 @@ def purity(album: Album, folders: list[list[Path]], count: int) -> bool:
 
 
 def find(model: Popen[bytes], picture: numpy.ndarray) -> dict:
-    """crates/models/runner/src/wire.rs describes what is said to this process."""
+    """crates/features/search/models/runner/src/wire.rs describes what is said to this process."""
     assert model.stdin and model.stdout
     model.stdin.write(struct.pack("<II", 4 + picture.size, picture.shape[1]) + picture[..., ::-1].tobytes())
     model.stdin.flush()
@@ -176,7 +176,7 @@ def compare_times(model: Popen[bytes], files: Path, pictures: list[numpy.ndarray
 
 
 def many(at: Path, count: int) -> bool:
-    """crates/models/faces/src/made_up.rs says how a colour becomes a face. A photo has 50 of 200 people, and 50 strangers."""
+    """crates/features/search/models/faces/src/made_up.rs says how a colour becomes a face. A photo has 50 of 200 people, and 50 strangers."""
     chance = random.Random(1)
 
     def draw(number: int, people: list[int], columns: int) -> Path:

@@ -127,7 +127,7 @@ def people(home: str) -> bool:
 
 
 def write_table(path: pathlib.Path, bytes_max: int, rows: Iterable[tuple[bytes, bytes]]) -> None:
-    """A file of the index, as crates/store/src/cache_table.rs reads it, with values that count as made here."""
+    """A file of the index, as crates/sync/store/src/cache_table.rs reads it, with values that count as made here."""
     with path.open("wb") as file:
         for key, value in rows:
             row = bytes(33) + b"\x01" + value

@@ -8,5 +8,5 @@ export default [
   { ignores: ["scripts/**"], languageOptions: { globals: globals.browser } },
   { files: ["scripts/**", "**/tests/**"], languageOptions: { globals: globals.node } },
   // A television gets these files as they are, so ESLint's parser must read them as ES5.
-  { files: ["crates/page/assets/tv/*.js"], languageOptions: { ecmaVersion: 5, sourceType: "script" } },
+  { files: ["crates/ui/gallery-page/assets/tv/*.js"], languageOptions: { ecmaVersion: 5, sourceType: "script" } },
 ];

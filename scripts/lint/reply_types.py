@@ -13,9 +13,9 @@ from pathlib import Path
 from typing import NamedTuple
 
 # Of several types with one name, the page means the one that is nearest to this file.
-COMMANDS = Path("crates/commands/src/lib.rs")
-GOLDENS = Path("crates/commands/src/ui/snapshots/commands__ui__goldens__replies_as_json.snap")
-PAGE_TYPES = Path("crates/page/assets/core/types.js")
+COMMANDS = Path("crates/ui/cli/src/lib.rs")
+GOLDENS = Path("crates/ui/cli/src/ui/snapshots/cli__ui__goldens__replies_as_json.snap")
+PAGE_TYPES = Path("crates/ui/gallery-page/assets/core/types.js")
 
 ATTRIBUTES = r"(?:#\[(?:[^\]\"]|\"[^\"]*\")*\]\s*)*"
 PUB = r"(?:pub(?:\(\w+\))? )?"
@@ -96,7 +96,7 @@ class Types:
     def __init__(self) -> None:
         self.definitions: list[Definition] = []
         self.names: dict[Definition, str] = {}
-        for file in sorted([*Path("crates").glob("*/src/**/*.rs"), *Path("crdt/src").rglob("*.rs")]):
+        for file in sorted([*Path("crates").glob("**/src/**/*.rs"), *Path("crdt/src").rglob("*.rs")]):
             code = re.sub(r"^ *//.*\n", "", file.read_text("utf-8"), flags=re.MULTILINE)
             self.definitions += [Definition(file, *found[1:]) for found in DEFINITION.findall(code)]
             for name, rust in re.findall(r"^pub type (\w+) = (.*);", code, re.MULTILINE):
@@ -165,7 +165,7 @@ def main() -> None:
 
     # A reply is whatever implements `Show`.
     replies = []
-    for file in sorted(Path("crates").glob("*/src/**/*.rs")):
+    for file in sorted(Path("crates").glob("**/src/**/*.rs")):
         for name in re.findall(r"^impl (?:\w+::)*Show for (\w+)", file.read_text("utf-8"), re.MULTILINE):
             # The answer to a page may have any keys, so every golden reply would satisfy it.
             if name != "PageAnswer":

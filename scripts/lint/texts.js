@@ -9,12 +9,12 @@ import { fileURLToPath } from "node:url";
 // TypeScript 7 has no parser that a script can call. This package is the one that its authors keep for that.
 import ts from "@typescript/typescript6";
 
-const SOURCES = ["crates/page/assets", "crates/commands-albums/src/images/export_web/page"];
+const SOURCES = ["crates/ui/gallery-page/assets", "crates/features/albums/commands/src/images/export_web/page"];
 /** The server translates the public texts of this file itself. */
-const SERVER_TEXTS = "crates/page/src/refusal.rs";
+const SERVER_TEXTS = "crates/ui/gallery-page/src/refusal.rs";
 /** The labels of filters and looks, which the page gets from the program. */
-const RECIPE_LABELS = "crates/filters/src/vocabulary/labels.rs";
-const CATALOGS = "crates/page/translations";
+const RECIPE_LABELS = "crates/media/filters/src/vocabulary/labels.rs";
+const CATALOGS = "crates/ui/gallery-page/translations";
 
 /** A word with a capital, or a word beside another or beside a value. */
 const PROSE = /^[A-Z][a-z]+([ ,.:?!…]|$)|(^| )([a-z]{2,}|\{\}),? [a-z]{2,}([ ,.:?]|$)|^ ?[a-z]{2,} \{\}/;

@@ -79,7 +79,7 @@ number=0
 for name in "${PEOPLE[@]}"; do
   at "$name" does add-image "$WORLD/photos/picture-0000$((number++)).jpg" --as "$name.jpg"
 done
-at wim does add-image "$PWD/crates/codec/tests/media/420.heic"
+at wim does add-image "$PWD/crates/media/codec/tests/media/420.heic"
 for odd in con.bmp 'who?.bmp' 'who*.bmp' Sea.bmp sea.bmp Größe.bmp; do
   at lina does add-image "$(picture odd.bmp "$number" 0 0)" --as "$odd"
   number=$((number + 1))

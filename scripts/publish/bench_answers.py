@@ -1,6 +1,6 @@
 """Measures what answers cost: the requests of an idle link, then a film's rate and memory: python3 scripts/publish/bench_answers.py.
 
-CALOTYPE names the program. It needs what answers.py needs, chromium, `npm ci --prefix crates/web/tests`, and 5 GB of disk. Linux only.
+CALOTYPE names the program. It needs what answers.py needs, chromium, `npm ci --prefix crates/ui/gallery-server/tests`, and 5 GB of disk. Linux only.
 """
 
 import os
@@ -46,4 +46,4 @@ print("| | measured | goal |\n|---|---|---|", flush=True)
 count_idle_requests()
 chromium = os.environ.get("CHROMIUM") or shutil.which("chromium-headless-shell") or shutil.which("chromium") or sys.exit("no chromium here")
 variables = {**os.environ, "CHROMIUM": chromium, "CALOTYPE": str(PROGRAM)}
-subprocess.run(["node", SCRIPTS.parent / "crates/web/tests/published/answers_benchmark.js"], env=variables, check=True)
+subprocess.run(["node", SCRIPTS.parent / "crates/ui/gallery-server/tests/published/answers_benchmark.js"], env=variables, check=True)

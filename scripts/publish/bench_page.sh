@@ -1,6 +1,6 @@
 #!/usr/bin/env bash
 # Measures a published album in Chromium, from nginx over a line of 20 Mbit/s and 60 ms, and prints each figure beside its goal.
-# CALOTYPE is the program; it needs namespaces, nginx, ffmpeg, chromium, and `npm ci --prefix crates/web/tests`.
+# CALOTYPE is the program; it needs namespaces, nginx, ffmpeg, chromium, and `npm ci --prefix crates/ui/gallery-server/tests`.
 #
 #   bench_page.sh [PHOTOS]   an album of twenty years, with 20,000 photos unless told, and a film of 8 Mbit/s
 set -euo pipefail
@@ -9,7 +9,7 @@ cd "$(dirname "$0")/../.."
 source scripts/lib/machines.sh
 
 CHROMIUM="$(command -v "${CHROMIUM:-chromium-headless-shell}" || command -v chromium)" || skip "no chromium here"
-[ -d crates/web/tests/node_modules ] || skip "no Playwright here: npm ci --prefix crates/web/tests"
+[ -d crates/ui/gallery-server/tests/node_modules ] || skip "no Playwright here: npm ci --prefix crates/ui/gallery-server/tests"
 kept="$WORLD/kept"
 # shellcheck source=/dev/null
 source scripts/lib/large_album.sh
@@ -20,4 +20,4 @@ ffmpeg -v error -f lavfi -i testsrc2=1280x720:d=20 -c:v libx264 -preset ultrafas
 in_home --album Family add-image "$WORLD/film.mp4" >/dev/null
 
 export CHROMIUM CALOTYPE_WORLD="$WORLD"
-node crates/web/tests/published/benchmark.js "$CALOTYPE" --home "$kept/home" --no-lan --no-input --json --album Family || fail "a goal was missed"
+node crates/ui/gallery-server/tests/published/benchmark.js "$CALOTYPE" --home "$kept/home" --no-lan --no-input --json --album Family || fail "a goal was missed"

@@ -52,7 +52,7 @@ EVENTS = ("photos from visitors", "photos back from vaults", "photos back from c
 
 
 def commands_with_effects() -> set[str]:
-    files = (SCRIPTS.parent / "crates").glob("commands*/src/**/*.rs")
+    files = (SCRIPTS.parent / "crates").glob("**/src/**/*.rs")
     lists = (names for file in files for names in EFFECTS.findall(file.read_text()))
     return {name for names in lists for name in re.findall(r"`(.*?)`", names)}
 

@@ -11,7 +11,7 @@ use crate::service::{
 };
 
 fn photo() -> Raster {
-    let samples = include_bytes!("../../../crates/painting/tests/astronaut.rgb").to_vec();
+    let samples = include_bytes!("../../../crates/media/painting/tests/astronaut.rgb").to_vec();
     Raster::new(64, 64, Channels::Rgb, Samples::U8(samples)).unwrap()
 }
 

@@ -152,7 +152,7 @@ async fn a_worker_that_dies_in_the_middle_is_replaced() {
 
 #[test]
 fn a_heic_comes_back_as_a_jpeg_unless_a_png_is_named() {
-    let heic = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/codec/tests/media/420.heic");
+    let heic = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/media/codec/tests/media/420.heic");
     let service = Service::start(1, &[]);
     let result_of = |words: &[&str], name: &str| {
         let mut command = std::process::Command::new(crate::service::PROGRAM);

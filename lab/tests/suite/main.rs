@@ -38,7 +38,7 @@ mod released;
 mod scheduling;
 mod separate;
 mod separators;
-#[path = "../../../crates/jobs/tests/server/mod.rs"]
+#[path = "../../../crates/lab/jobs/tests/server/mod.rs"]
 mod server;
 mod service;
 mod sick_workers;

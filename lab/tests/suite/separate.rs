@@ -7,7 +7,7 @@ use std::process::{Command, Output};
 use crate::readers::{are_installed, output_of};
 use crate::service::{png, raster};
 
-const SONG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/sound/tests/songs/tone.mp3");
+const SONG: &str = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/lab/sound/tests/songs/tone.mp3");
 
 fn run(folder: &Path, words: &[&str]) -> Output {
     let mut command = Command::new(env!("CARGO_BIN_EXE_calotype-lab"));

@@ -18,10 +18,10 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
-use commands::api::{
+use cli::api::{
     AddClassic, AddUser, CreateAlbum, EnterAlbum, Net, News, Reply, Request, Sync, Traffic, Watch,
 };
-use commands::control::lines::Event;
+use cli::control::lines::Event;
 
 mod chart;
 #[path = "../../tests/world/socket.rs"]
@@ -122,7 +122,7 @@ fn print_table(
     for size in sizes {
         let cells = STRATEGIES.map(|strategy| {
             let it = pick(&table[&(*size, strategy)]);
-            let bytes = commands::ui::bytes(it.bytes.round() as u64);
+            let bytes = cli::ui::bytes(it.bytes.round() as u64);
             let messages = if it.messages < 9.95 {
                 format!("{:.1}", it.messages)
             } else {

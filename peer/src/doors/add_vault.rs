@@ -5,11 +5,11 @@ use tokio_util::sync::CancellationToken;
 use super::password::{self, NoPassword};
 use super::perform::{CommandError, ask_with_progress};
 use super::question::ask_and_confirm;
-use commands::PasswordSource;
-use commands::api::{AddedLibrary, AddedVault, Reply, Request, Result};
-use commands::control::Control;
-use commands::host::run_blocking;
-use commands::ui::Ui;
+use cli::PasswordSource;
+use cli::api::{AddedLibrary, AddedVault, Reply, Request, Result};
+use cli::control::Control;
+use cli::host::run_blocking;
+use cli::ui::Ui;
 
 const WHY: &str =
     "The vault has files from before this computer joined your account. Your password opens them.";

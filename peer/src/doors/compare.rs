@@ -14,8 +14,8 @@ use super::image_file::media_for;
 use super::new_file::{check_destination, write_failure};
 use super::preview::{ReportWithDrawing, for_display};
 use super::run_blocking;
-use commands::api::{Code, ComparedImage, Failure, ImageComparison, PictureFile, Result, ShownImage};
-use commands::ui::{Ui, picture};
+use cli::api::{Code, ComparedImage, Failure, ImageComparison, PictureFile, Result, ShownImage};
+use cli::ui::{Ui, picture};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 
@@ -86,9 +86,9 @@ fn compare_decoded(
     if ui.json {
         return Ok((report, None));
     }
-    let as_seen = |raster, icc| for_display(commands::turned(raster, entry_a.turn)?.as_ref(), icc);
+    let as_seen = |raster, icc| for_display(cli::turned(raster, entry_a.turn)?.as_ref(), icc);
     let pictures = [as_seen(&a, icc_a)?, as_seen(&b, icc_b)?, as_seen(&difference, None)?];
-    // The drawing leaves room below it for the longest report, with figures and histograms (`crates/commands-editing/src/viewing/compare.rs`).
+    // The drawing leaves room below it for the longest report, with figures and histograms (`crates/features/editing/commands/src/viewing/compare.rs`).
     let lines_below = 22;
     Ok((report, Some(picture::draw_rasters(&pictures, width, lines_below, ui))))
 }

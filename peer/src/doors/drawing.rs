@@ -3,10 +3,10 @@
 //! A terminal with real pixels gets the photo itself, if that is on this computer. If it cannot be decoded, as a RAW file or a
 //! damaged one, its preview is drawn instead.
 
-use commands::api::{Code, Failure, Picture, Reply, Request, Result, ShownImage};
-use commands::control::Control;
-use commands::load_recipe;
-use commands::ui::{Ui, picture};
+use cli::api::{Code, Failure, Picture, Reply, Request, Result, ShownImage};
+use cli::control::Control;
+use cli::load_recipe;
+use cli::ui::{Ui, picture};
 use decoder::Decoder;
 use tokio_util::sync::CancellationToken;
 

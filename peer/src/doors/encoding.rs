@@ -1,6 +1,6 @@
 //! Turns the bytes of a file that a person has saved into text.
 
-use commands::api::{Code, Failure, Result};
+use cli::api::{Code, Failure, Result};
 
 /// Reads UTF-8, or UTF-16 with a byte order mark, and leaves out that mark. `name` is what the failure calls the file.
 pub(crate) fn decode(bytes: &[u8], name: &str) -> Result<String> {

@@ -3,8 +3,8 @@
 use std::path::Path;
 use std::time::Duration;
 
-use commands::api::{JobNews, ReportJob, ReportNotAdded};
-use commands::control::Control;
+use cli::api::{JobNews, ReportJob, ReportNotAdded};
+use cli::control::Control;
 use crdt::id::AlbumId;
 use node::health::jobs::{Job, JobHealth, JobKind, NotAdded};
 use node::run::Handle;

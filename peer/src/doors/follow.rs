@@ -2,9 +2,9 @@
 
 use std::time::Duration;
 
-use commands::api::{AwaitChange, Cause, Code, Export, ExportReport, ExportRound, Failure, Reply};
-use commands::control::Control;
-use commands::ui::Ui;
+use cli::api::{AwaitChange, Cause, Code, Export, ExportReport, ExportRound, Failure, Reply};
+use cli::control::Control;
+use cli::ui::Ui;
 use node::health::jobs::{JobHealth, JobKind};
 use tokio::time::{Instant, sleep};
 use tokio_util::sync::CancellationToken;

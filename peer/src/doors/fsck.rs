@@ -9,11 +9,11 @@ use tokio_util::sync::CancellationToken;
 
 use super::perform::ask_with_progress;
 use super::{Invocation, block_on, exit_code_of_output, run_blocking};
-use commands::PersonsReport;
-use commands::api::{Code, Failure, Progress, Reply, Result};
-use commands::control::Control;
-use commands::fsck::{CheckHome, CheckedHome};
-use commands::ui::{Meter, Ui};
+use cli::PersonsReport;
+use cli::api::{Code, Failure, Progress, Reply, Result};
+use cli::control::Control;
+use cli::fsck::{CheckHome, CheckedHome};
+use cli::ui::{Meter, Ui};
 use node::integrity::missing;
 
 /// How long to wait for another process that is just leaving the home.
@@ -25,7 +25,7 @@ pub(crate) fn run(invocation: &Invocation) -> Result<u8> {
         let (home_checked, mut failure) = check_home(home.clone(), &ui).await?;
 
         let mut household = Vec::new();
-        for person in commands::fsck::homes_checked_with(&home)? {
+        for person in cli::fsck::homes_checked_with(&home)? {
             let mut entry = PersonsReport::about(&person);
             let found = match check_home(person.path, &ui).await {
                 Ok((checked, damage)) => {
@@ -64,7 +64,7 @@ pub(crate) fn run(invocation: &Invocation) -> Result<u8> {
 /// Returns what was checked in one home, what it lacks, and the failure that tells of its damage.
 async fn check_home(home: PathBuf, ui: &Ui) -> Result<(CheckedHome, Option<Failure>)> {
     let control = Control::for_home(&home);
-    commands::host::wait_while_suspended(&control, ui).await?;
+    cli::host::wait_while_suspended(&control, ui).await?;
 
     let meter_ui = ui.clone();
     let check_here = move || -> Result<_> {

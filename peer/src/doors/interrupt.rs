@@ -3,7 +3,7 @@
 use futures_util::FutureExt;
 use platform::signals::{Signal, Signals};
 
-use commands::api::{Code, Failure, Result};
+use cli::api::{Code, Failure, Result};
 
 /// Ctrl-C, for the prompt, scripts and single commands. It listens all the time, so that no key press is lost between two commands.
 pub(crate) struct Interrupt(Signals);

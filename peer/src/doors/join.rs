@@ -8,9 +8,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::password;
 use super::perform::{CommandError, ask_with_progress};
-use commands::api::{Begin, Code, Failure, JoinedAlbum, NewAccount, Reply, Session};
-use commands::control::{self, Control};
-use commands::ui::Ui;
+use cli::api::{Begin, Code, Failure, JoinedAlbum, NewAccount, Reply, Session};
+use cli::control;
+use cli::control::Control;
+use cli::ui::Ui;
 
 /// Makes the account and enters the album. If `stop` is cancelled, the album is not entered. The account is still finished if the
 /// node has asked the central server for it by then, because the server may have it already.

@@ -12,8 +12,8 @@ use std::time::Duration;
 use tokio::sync::Notify;
 use tokio::time::{Instant, sleep_until};
 
-use commands::api::{News, Notice, Result};
-use commands::control::NewsStream;
+use cli::api::{News, Notice, Result};
+use cli::control::NewsStream;
 
 /// How long a device has to stay. A single command waits up to two seconds before its work, and as long after it.
 const STAY_MIN: Duration = Duration::from_secs(5);

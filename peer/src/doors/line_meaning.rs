@@ -13,13 +13,15 @@ use super::prompted_line::{PromptedLine, copied_prompt_failure};
 use super::repl::own_album::OwnAlbum;
 use super::script::passwords::{self, Question};
 use super::second_reading::{Place, parse_again};
-use commands::ParsedLine;
-use commands::api::{AddClassic, Code, Failure, Request, Result};
-use commands::command_line::{self, TypedLine};
-use commands::names::Spelling;
-use commands::ui::help::{self, HelpPages};
-use commands::ui::{Ui, clean, quote_if_needed};
-use commands::{DoorTask, PromptCommand};
+use cli::ParsedLine;
+use cli::api::{AddClassic, Code, Failure, Request, Result};
+use cli::command_line;
+use cli::command_line::TypedLine;
+use cli::names::Spelling;
+use cli::ui::help;
+use cli::ui::help::HelpPages;
+use cli::ui::{Ui, clean, quote_if_needed};
+use cli::{DoorTask, PromptCommand};
 
 /// The request for the next page of a list, with the `--album` and the typed line of that list.
 pub(crate) type NextPage = (Request, Option<String>, ParsedLine);
@@ -111,7 +113,7 @@ impl LineReader<'_> {
     /// The one thing that a refused line can mean, if that only reads. The person is shown its real command.
     fn guess_meaning(&self, line: &str) -> Option<LineMeaning> {
         let Ok(TypedLine::Command(words)) = command_line::read(line) else { return None };
-        let guess = commands::usage::sole_guess(&words)?;
+        let guess = cli::usage::sole_guess(&words)?;
 
         let meaning = self.read_command(&guess).ok()?;
         let only_reads = match &meaning {
@@ -139,13 +141,13 @@ impl LineReader<'_> {
             return Ok(LineMeaning::Task(DoorTask::Ask(entry.into()), ui, ParsedLine::default()));
         }
 
-        let (line, parsed_line) = match commands::parse_line(words) {
+        let (line, parsed_line) = match cli::parse_line(words) {
             Ok(parsed) => parsed,
             // clap reports `--help` as an error.
-            Err(error) if commands::usage::is_answer(&error) => {
+            Err(error) if cli::usage::is_answer(&error) => {
                 return Ok(LineMeaning::Help(HelpPages::for_ui(&self.ui).for_line(words)));
             }
-            Err(error) => return Err(commands::usage::failure_of_line(&error, words, Spelling::Slash)),
+            Err(error) => return Err(cli::usage::failure_of_line(&error, words, Spelling::Slash)),
         };
 
         let named_album = line.flags.album.clone();
@@ -175,7 +177,7 @@ impl LineReader<'_> {
             (PromptCommand::Common(command), Source::Prompt { .. }) => {
                 // Long lists come in pages that fit the screen. A graph takes two lines for each entry.
                 let lines_per_entry = if words.iter().any(|word| word == "--graph") { 2 } else { 1 };
-                let lines = commands::ui::lines_per_page().map(|lines| lines.div_ceil(lines_per_entry));
+                let lines = cli::ui::lines_per_page().map(|lines| lines.div_ceil(lines_per_entry));
                 command.into_task(&context.with_pages(lines))?
             }
             (PromptCommand::Common(command), Source::Story | Source::Script) => {

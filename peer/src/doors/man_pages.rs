@@ -4,9 +4,11 @@
 use std::path::Path;
 
 use super::{Invocation, exit_code_of_output};
-use commands::api::{Code, Failure, Reply, Result};
-use commands::completions::{self, CompletionScript, Completions};
-use commands::man::{self, Man, ManPages, WrittenPages};
+use cli::api::{Code, Failure, Reply, Result};
+use cli::completions;
+use cli::completions::{CompletionScript, Completions};
+use cli::man;
+use cli::man::{Man, ManPages, WrittenPages};
 use platform::disk::{Destination, IfExists};
 
 pub(crate) fn man(invocation: &Invocation, flags: &Man) -> Result<u8> {

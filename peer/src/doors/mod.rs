@@ -20,16 +20,17 @@ use std::io::IsTerminal;
 use std::path::{Path, PathBuf};
 use std::process::ExitCode;
 
-use commands::ParsedLine;
-use commands::api::{Code, Failure, HouseholdAction, Result};
-use commands::host::run_blocking;
-use commands::names::Spelling;
-use commands::service::{Service, ServiceAction};
-use commands::settings::Settings;
-use commands::ui::help::{self, HelpPages};
-use commands::ui::{Paint, Ui, offers};
-use commands::up::Up;
-use commands::{self, Cli, Color, Context, GlobalFlags, ShellCommand};
+use cli::ParsedLine;
+use cli::api::{Code, Failure, HouseholdAction, Result};
+use cli::host::run_blocking;
+use cli::names::Spelling;
+use cli::service::{Service, ServiceAction};
+use cli::settings::Settings;
+use cli::ui::help;
+use cli::ui::help::HelpPages;
+use cli::ui::{Paint, Ui, offers};
+use cli::up::Up;
+use cli::{Cli, Color, Context, GlobalFlags, ShellCommand};
 use perform::CommandError;
 
 mod add_vault;
@@ -120,7 +121,7 @@ impl Invocation {
 
     /// The path that a word of the program's own command line means. A shell leaves the `~` of `--data=~/central` as it is.
     fn absolute(&self, path: &Path) -> PathBuf {
-        commands::paths::make_absolute(path, &self.context(&self.flags))
+        cli::paths::make_absolute(path, &self.context(&self.flags))
     }
 
     /// The flags of a line in a script or at the prompt. Flags that it does not have are taken from the program's own.
@@ -156,10 +157,10 @@ fn run(words: Vec<OsString>) -> u8 {
     let wants_json = words.iter().any(|word| word == "--json");
     let typed_words =
         || -> Vec<String> { words.iter().skip(1).map(|word| word.to_string_lossy().into_owned()).collect() };
-    let (cli, parsed_line) = match commands::parse_shell(&words) {
+    let (cli, parsed_line) = match cli::parse_shell(&words) {
         Ok(parsed) => parsed,
         // What clap calls an error may be the answer to `--help` or `--version`.
-        Err(error) if commands::usage::is_answer(&error) => {
+        Err(error) if cli::usage::is_answer(&error) => {
             let as_json = false;
             let ui = Ui::new(as_json, Spelling::Shell, Color::Auto);
             let text = match error.kind() {
@@ -171,7 +172,7 @@ fn run(words: Vec<OsString>) -> u8 {
         Err(error) => {
             let scope = offers::LineScope::of_words(&typed_words());
             let ui = Ui { scope, ..Ui::new(wants_json, Spelling::Shell, Color::Auto) };
-            let failure = commands::usage::failure_of_line(&error, &typed_words(), Spelling::Shell);
+            let failure = cli::usage::failure_of_line(&error, &typed_words(), Spelling::Shell);
             return second_reading::run_again_in_shell(&typed_words(), failure, &ui);
         }
     };
@@ -223,7 +224,7 @@ fn read_invocation(cli: Cli, parsed_line: ParsedLine) -> Result<(Invocation, Opt
         Some(
             ShellCommand::Up(Up { node, .. })
             | ShellCommand::Service(Service { action: Some(ServiceAction::Install(node)) }),
-        ) => commands::NodeFlags {
+        ) => cli::NodeFlags {
             replication: node.replication.or(cli.node.replication),
             listen: node.listen.or(cli.node.listen),
             no_lan: node.no_lan || cli.node.no_lan,
@@ -291,7 +292,7 @@ struct LogWriter;
 
 impl std::io::Write for LogWriter {
     fn write(&mut self, line: &[u8]) -> std::io::Result<usize> {
-        let text = commands::api::marks::without_marks(&String::from_utf8_lossy(line));
+        let text = cli::api::marks::without_marks(&String::from_utf8_lossy(line));
         std::io::stderr().write_all(text.as_bytes())?;
         Ok(line.len())
     }
@@ -328,11 +329,7 @@ fn exit_code_of_output(printed: std::io::Result<()>) -> u8 {
         Ok(()) | Err(CommandError::BrokenPipe) => 0,
         Err(CommandError::Declined) => CANCELLED,
         Err(CommandError::Failure(failure)) => {
-            commands::ui::write_last_message(&commands::ui::failure::text(
-                &failure,
-                Spelling::Shell,
-                Paint::Plain,
-            ));
+            cli::ui::write_last_message(&cli::ui::failure::text(&failure, Spelling::Shell, Paint::Plain));
             failure.code.exit_code()
         }
     }

@@ -4,7 +4,7 @@ use std::path::Path;
 
 use platform::disk::{Destination, OutputFile};
 
-use commands::api::{Code, Failure, Result};
+use cli::api::{Code, Failure, Result};
 
 /// Refuses a destination that is taken, before any work is done.
 pub(super) fn check_destination(to: &Destination) -> Result<()> {

@@ -19,11 +19,11 @@ use super::perform::{CommandError, change_setting};
 use super::second_reading::run_typed_task;
 use super::service::offer;
 use super::{CANCELLED, Invocation, block_on, report_failure};
-use commands::DoorTask;
-use commands::api::{AddLibrary, Code, ContactSheet, Failure, Invite, InviteBack, Request, Result, Sync};
-use commands::control::{Control, MAYBE_DONE_HINT};
-use commands::host::{Host, LOCK_WAIT};
-use commands::ui::Ui;
+use cli::DoorTask;
+use cli::api::{AddLibrary, Code, ContactSheet, Failure, Invite, InviteBack, Request, Result, Sync};
+use cli::control::{Control, MAYBE_DONE_HINT};
+use cli::host::{Host, LOCK_WAIT};
+use cli::ui::Ui;
 use household::Gathering;
 
 /// How long the process waits at its end until others have the change, in milliseconds.
@@ -40,9 +40,9 @@ pub(crate) fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Resul
         let check = async {
             // This task makes no home, so none is left behind if the person gives up.
             let host =
-                Host::open_for(&DoorTask::Ask(commands::api::Status::default().into()), &invocation.settings)
+                Host::open_for(&DoorTask::Ask(cli::api::Status::default().into()), &invocation.settings)
                     .await?;
-            name_check = host.control.get(commands::api::CheckNewName { user: user.clone() }).await.map(drop);
+            name_check = host.control.get(cli::api::CheckNewName { user: user.clone() }).await.map(drop);
             host.close().await;
             Ok(())
         };
@@ -128,7 +128,7 @@ async fn run_with_node(invocation: &Invocation, task: DoorTask, ui: &Ui) -> Resu
 pub(crate) fn sync_request(task: &DoorTask) -> Option<Request> {
     let album = match task {
         DoorTask::AddVault { request, .. } if request.is::<AddLibrary>() => {
-            return Some(commands::api::SendToVaults {}.into());
+            return Some(cli::api::SendToVaults {}.into());
         }
         DoorTask::Ask(request) | DoorTask::AddVault { request, .. } if request.changes() => {
             request.album().map(str::to_owned)
@@ -201,7 +201,7 @@ mod tests {
     #[test]
     fn a_command_without_an_answer_has_failed() {
         let code = |task: &DoorTask| result_of_ended_task(task, Ok(())).map_err(|failure| failure.code);
-        assert_eq!(code(&DoorTask::Ask(commands::api::Status::default().into())), Err(Code::Unreachable));
-        assert_eq!(code(&DoorTask::Watch(commands::api::Watched::Messages)), Ok(()));
+        assert_eq!(code(&DoorTask::Ask(cli::api::Status::default().into())), Err(Code::Unreachable));
+        assert_eq!(code(&DoorTask::Watch(cli::api::Watched::Messages)), Ok(()));
     }
 }

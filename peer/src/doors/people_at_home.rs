@@ -2,12 +2,12 @@
 
 use std::path::PathBuf;
 
-use commands::api::{BeforeLettingIn, HouseholdAction, HouseholdArguments, Reply, Result};
-use commands::control::Control;
-use commands::host::Host;
-use commands::ui::{Meter, Paint, Ui, render_reply};
-use commands::up::Up;
-use commands::{DoorTask, NodeFlags};
+use cli::api::{BeforeLettingIn, HouseholdAction, HouseholdArguments, Reply, Result};
+use cli::control::Control;
+use cli::host::Host;
+use cli::ui::{Meter, Paint, Ui, render_reply};
+use cli::up::Up;
+use cli::{DoorTask, NodeFlags};
 use household::Removal;
 use tokio_util::sync::CancellationToken;
 
@@ -30,8 +30,7 @@ pub(crate) fn run(invocation: &Invocation, arguments: HouseholdArguments) -> Res
         let mut interrupt = Interrupt::listen()?;
         // As for any command that only looks, a missing home is not made.
         let host =
-            Host::open_for(&DoorTask::Ask(commands::api::Status::default().into()), &invocation.settings)
-                .await?;
+            Host::open_for(&DoorTask::Ask(cli::api::Status::default().into()), &invocation.settings).await?;
 
         let reply = tokio::select! {
             reply = Box::pin(carry_out(invocation, action, &host, &ui)) => reply,
@@ -70,15 +69,15 @@ async fn carry_out(
             }
 
             let added = household::add(settings, &host.control, &name.join(" "), &albums).await?;
-            Reply::new(web::first_code(settings, added).await?)
+            Reply::new(gallery_server::first_code(settings, added).await?)
         }
         HouseholdAction::Code { name } => {
             let person = household::find(settings, &name.join(" "))?;
-            Reply::new(web::persons_code(settings, person).await?)
+            Reply::new(gallery_server::persons_code(settings, person).await?)
         }
         HouseholdAction::Remove { name, to } => {
             let context = invocation.context(&invocation.flags);
-            let backup = to.map(|folder| commands::paths::resolve_path(&folder, &context)).transpose()?;
+            let backup = to.map(|folder| cli::paths::resolve_path(&folder, &context)).transpose()?;
             return remove(invocation, &name.join(" "), backup, ui).await;
         }
     }))

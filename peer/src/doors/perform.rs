@@ -16,15 +16,15 @@ use super::preview::PreviewOptions;
 use super::question::ask_and_confirm;
 use super::recipe_names::with_image_names_in_reply;
 use super::{compare, folder, join, password, repeat};
-use commands::DoorTask;
-use commands::api::{
+use cli::DoorTask;
+use cli::api::{
     Approval, Code, ConfirmWords, DeviceCode, Failure, FindWatchedAlbum, GetImages, GetMetadata,
     PartlyDone as _, Picture, Register, Reply, Request, Result, SavedFile, ShownImage, Watched,
 };
-use commands::control::{Control, ReadReply, was_ending};
-use commands::host::run_blocking;
-use commands::settings::SettingChange;
-use commands::ui::{Meter, Ui, picture};
+use cli::control::{Control, ReadReply, was_ending};
+use cli::host::run_blocking;
+use cli::settings::SettingChange;
+use cli::ui::{Meter, Ui, picture};
 
 /// How often the progress display is redrawn while the node reports nothing.
 const REDRAW_INTERVAL: Duration = Duration::from_millis(50);
@@ -172,7 +172,7 @@ async fn run_door_task(
             let ui = Ui { json: json || ui.json, ..ui.clone() };
             repeat::run(every, &line, &request, control, &ui).await?;
         }
-        DoorTask::Gallery(wish) => Box::pin(web::print_link(wish, control, ui)).await??,
+        DoorTask::Gallery(wish) => Box::pin(gallery_server::print_link(wish, control, ui)).await??,
         DoorTask::ChangeSetting(change) => {
             let is_calotype_running = true;
             Box::pin(change_setting(change, is_calotype_running, Some(control), ui, stop)).await?;

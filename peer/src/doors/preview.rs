@@ -14,11 +14,11 @@ use super::apply::filter_progress;
 use super::image_file::media_for;
 use super::new_file::{check_destination, write_failure};
 use super::run_blocking;
-use commands::NobodyFound;
-use commands::api::{PreviewReport, Reply, Result, ShownImage};
-use commands::apply::finds_nobody;
-use commands::turned;
-use commands::ui::{Meter, Ui, picture};
+use cli::NobodyFound;
+use cli::api::{PreviewReport, Reply, Result, ShownImage};
+use cli::apply::finds_nobody;
+use cli::turned;
+use cli::ui::{Meter, Ui, picture};
 use decoder::explain::ExplainedError as _;
 use decoder::{self, Decoder};
 use versions::finishing::{LastTouches, SourceFacts};
@@ -127,5 +127,5 @@ fn filter_for_preview(
 /// profile.
 pub(crate) fn for_display(raster: &Raster, icc: Option<&[u8]>) -> Result<Raster> {
     let shown = codec::shown(raster).map_err(|error| error.failure())?;
-    Ok(graphics::to_srgb(shown, icc))
+    Ok(terminal_images::to_srgb(shown, icc))
 }

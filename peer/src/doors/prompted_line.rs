@@ -1,7 +1,7 @@
 //! Recognises a line that begins with calotype's prompt, such as `bob@trip (2 peers) > /offline`. Stories consist of such lines.
 //! The prompt and scripts refuse them, so that a pasted line never goes to an album's chat.
 
-use commands::api::{Code, Failure};
+use cli::api::{Code, Failure};
 
 /// The name in the prompt while nobody is logged in.
 pub(crate) const NOBODY: &str = "calotype";

@@ -3,11 +3,11 @@
 
 use std::io::IsTerminal as _;
 
-use commands::api::{Agreed, Otherwise, Question, Reply, Request, Result, SentRequest, unanswered};
-use commands::control::Control;
-use commands::host::run_blocking;
-use commands::read_request;
-use commands::ui::Ui;
+use cli::api::{Agreed, Otherwise, Question, Reply, Request, Result, SentRequest, unanswered};
+use cli::control::Control;
+use cli::host::run_blocking;
+use cli::read_request;
+use cli::ui::Ui;
 use tokio_util::sync::CancellationToken;
 
 use super::password;

@@ -5,8 +5,8 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use commands::api::{Images, NameRecipes, NamedRecipes, Reply};
-use commands::control::Control;
+use cli::api::{Images, NameRecipes, NamedRecipes, Reply};
+use cli::control::Control;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;

@@ -12,9 +12,9 @@ use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval};
 
 use super::perform::CommandError;
-use commands::api::{Failure, Request};
-use commands::control::Control;
-use commands::ui::{Screen, Ui};
+use cli::api::{Failure, Request};
+use cli::control::Control;
+use cli::ui::{Screen, Ui};
 
 /// The end of input, for a terminal.
 const CTRL_D: u8 = 4;
@@ -61,7 +61,7 @@ pub(crate) async fn run(
 }
 
 fn terminal_failure(error: &std::io::Error) -> Failure {
-    Failure::new(commands::api::Code::Internal, format!("the terminal cannot be watched: {error}"), "")
+    Failure::new(cli::api::Code::Internal, format!("the terminal cannot be watched: {error}"), "")
 }
 
 /// Reads single keys from the terminal, on a thread of its own.

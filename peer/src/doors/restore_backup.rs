@@ -6,9 +6,9 @@ use tokio_util::sync::CancellationToken;
 use super::interrupt::Interrupt;
 use super::perform::fail_if_incomplete;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
-use commands::api::{Progress, RestoreBackup, Result};
-use commands::paths::resolve_path;
-use commands::ui::Meter;
+use cli::api::{Progress, RestoreBackup, Result};
+use cli::paths::resolve_path;
+use cli::ui::Meter;
 
 pub(crate) fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> {
     let dir = resolve_path(&flags.dir, &invocation.context(&invocation.flags))?;
@@ -42,8 +42,7 @@ pub(crate) fn run(invocation: &Invocation, flags: &RestoreBackup) -> Result<u8> 
         let was_stopped = report.stopped;
         let settings = invocation.settings.clone();
         let reply = run_blocking(move || RestoreBackup::finish(report, &settings)).await?;
-        let code =
-            exit_code_of_output(ui.print_reply(&fail_if_incomplete(commands::api::Reply::new(reply))?));
+        let code = exit_code_of_output(ui.print_reply(&fail_if_incomplete(cli::api::Reply::new(reply))?));
         Ok(if was_stopped { CANCELLED } else { code })
     })
 }

@@ -7,10 +7,10 @@ use tokio_util::sync::CancellationToken;
 
 use super::perform::CommandError;
 use super::question::ask_and_confirm;
-use commands::api::{Code, Failure, Save};
-use commands::control::Control;
-use commands::host::run_blocking;
-use commands::ui::Ui;
+use cli::api::{Code, Failure, Save};
+use cli::control::Control;
+use cli::host::run_blocking;
+use cli::ui::Ui;
 
 pub(super) async fn run(
     save: Save,

@@ -1,4 +1,4 @@
-//! Gives a refused line to the resolver (`commands::resolver`), which finds the names that were typed without quotes, or else a
+//! Gives a refused line to the resolver (`cli::resolver`), which finds the names that were typed without quotes, or else a
 //! better hint. The shell, the prompt and scripts all use this.
 //!
 //! A line is refused either while it is parsed ([`parse_again`]), or by the node ([`next_try`]).
@@ -9,15 +9,16 @@ use std::time::Duration;
 use super::interrupt::Interrupt;
 use super::perform::{CommandError, run_until_interrupt};
 use super::{Invocation, block_on, read_invocation, report_failure};
-use commands::ParsedLine;
-use commands::api::{Failure, Result};
-use commands::command_line::{self, TypedLine};
-use commands::control::Control;
-use commands::host::Host;
-use commands::names::Spelling;
-use commands::resolver::RefusedLine;
-use commands::ui::Ui;
-use commands::{DoorTask, GlobalFlags, PromptCommand, ShellCommand};
+use cli::ParsedLine;
+use cli::api::{Failure, Result};
+use cli::command_line;
+use cli::command_line::TypedLine;
+use cli::control::Control;
+use cli::host::Host;
+use cli::names::Spelling;
+use cli::resolver::RefusedLine;
+use cli::ui::Ui;
+use cli::{DoorTask, GlobalFlags, PromptCommand, ShellCommand};
 
 /// How long a node may take to start if it is needed only for a hint.
 const START_WAIT: Duration = Duration::from_secs(30);
@@ -72,12 +73,12 @@ impl<'a> Place<'a> {
     fn parse(&self, words: &[String], spelling: Spelling) -> Option<(Result<DoorTask>, ParsedLine)> {
         let (command, own_flags, parsed_line) = match spelling {
             Spelling::Shell => {
-                let (cli, parsed_line) = commands::parse_shell(with_program_name(words)).ok()?;
+                let (cli, parsed_line) = cli::parse_shell(with_program_name(words)).ok()?;
                 let Some(ShellCommand::Common(command)) = cli.command else { return None };
                 (command, cli.flags, parsed_line)
             }
             Spelling::Slash => {
-                let (line, parsed_line) = commands::parse_line(words).ok()?;
+                let (line, parsed_line) = cli::parse_line(words).ok()?;
                 let PromptCommand::Common(command) = line.command else { return None };
                 (command, line.flags, parsed_line)
             }
@@ -123,7 +124,7 @@ pub(crate) fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) ->
 
     // The line as a whole may not be valid, but its flags say which home is meant.
 
-    let flags = commands::parse_shell(with_program_name(&line.general_flags()));
+    let flags = cli::parse_shell(with_program_name(&line.general_flags()));
     let Some((invocation, _)) = flags.ok().and_then(|(cli, parsed)| read_invocation(cli, parsed).ok()) else {
         return report_failure(ui, &failure);
     };

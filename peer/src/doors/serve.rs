@@ -15,8 +15,8 @@ use central::store::StoreError;
 use data_encoding::HEXLOWER;
 
 use super::{Invocation, block_on, exit_code_of_output};
-use commands::api::{Code, Failure, Reply, Result};
-use commands::central::{Central, CentralCommand, CentralKey};
+use cli::api::{Code, Failure, Reply, Result};
+use cli::central::{Central, CentralCommand, CentralKey};
 
 /// Runs the server until it is told to end, or one of the other subcommands. Returns the exit code.
 pub(crate) fn run(invocation: &Invocation, command: Central) -> Result<u8> {
@@ -60,7 +60,7 @@ fn run_task(invocation: &Invocation, mut task: Task) -> Result<u8> {
         let report = task.run(default_folder).await.map_err(admin_failure)?;
 
         let printed = if invocation.flags.json {
-            std::io::stdout().write_all(commands::ui::json::to_line(&report.json).as_bytes())
+            std::io::stdout().write_all(cli::ui::json::to_line(&report.json).as_bytes())
         } else {
             invocation.ui().print_text(&report.text)
         };

@@ -3,9 +3,9 @@
 use super::lasting_news::LastingNews;
 use super::perform::CommandError;
 use super::recipe_names::with_image_names;
-use commands::api::{News, Notice, ReadMissedNews};
-use commands::control::Control;
-use commands::ui::Ui;
+use cli::api::{News, Notice, ReadMissedNews};
+use cli::control::Control;
+use cli::ui::Ui;
 
 /// `since` has the IDs of changes. What has arrived after them is printed first.
 pub(super) async fn news(since: Vec<String>, control: &Control, ui: &Ui) -> Result<(), CommandError> {

@@ -86,8 +86,8 @@ fn long_flags(command: &clap::Command, all: &mut BTreeSet<String>) {
 
 fn flags() -> BTreeSet<String> {
     let mut all = BTreeSet::new();
-    long_flags(&commands::shell_parser(), &mut all);
-    long_flags(&commands::prompt_parser(), &mut all);
+    long_flags(&cli::shell_parser(), &mut all);
+    long_flags(&cli::prompt_parser(), &mut all);
     all
 }
 
@@ -115,12 +115,12 @@ fn table(text: &'static str, begins: &str) -> Vec<Vec<&'static str>> {
 /// The generated page has only the commands of the shell.
 #[test]
 fn the_reference_has_the_commands_that_only_the_prompt_has() {
-    let shell = commands::shell_parser();
-    let prompt = commands::prompt_parser();
+    let shell = cli::shell_parser();
+    let prompt = cli::prompt_parser();
 
     for command in prompt.get_subcommands() {
         let name = command.get_name();
-        let typed = format!("`/{}`", commands::names::to_camel_case(name));
+        let typed = format!("`/{}`", cli::names::to_camel_case(name));
         let is_in_shell = shell.find_subcommand(name).is_some();
         assert!(is_in_shell || REFERENCE.contains(&typed), "docs/reference/command-line.md lacks {typed}");
     }
@@ -128,7 +128,7 @@ fn the_reference_has_the_commands_that_only_the_prompt_has() {
 
 #[test]
 fn what_the_documents_show_can_be_typed() {
-    let (shell, prompt) = (commands::shell_parser(), commands::prompt_parser());
+    let (shell, prompt) = (cli::shell_parser(), cli::prompt_parser());
     let mut seen = 0;
     for page in user_pages() {
         for code in code(&read(&page)) {
@@ -139,19 +139,19 @@ fn what_the_documents_show_can_be_typed() {
                 Some(_) if LAB_PAGES.contains(&page.as_str()) => continue,
                 Some(line) if STORY_COMMANDS.contains(&line.split(' ').next().unwrap()) => continue,
                 Some(line) => {
-                    let words = match commands::command_line::read(typed) {
-                        Ok(commands::command_line::TypedLine::Command(words)) => words,
-                        _ => commands::command_line::split(line).unwrap(),
+                    let words = match cli::command_line::read(typed) {
+                        Ok(cli::command_line::TypedLine::Command(words)) => words,
+                        _ => cli::command_line::split(line).unwrap(),
                     };
-                    (find(&prompt, &words).is_some(), commands::parse_line(&words).err())
+                    (find(&prompt, &words).is_some(), cli::parse_line(&words).err())
                 }
                 None => {
-                    let words = commands::command_line::split(typed).unwrap();
-                    (find(&shell, &words[1..]).is_some(), commands::parse_shell(&words).err())
+                    let words = cli::command_line::split(typed).unwrap();
+                    (find(&shell, &words[1..]).is_some(), cli::parse_shell(&words).err())
                 }
             };
             if let Some(wrong) = wrong {
-                assert!(is_name || commands::usage::is_answer(&wrong), "{page}: {typed}: {wrong}");
+                assert!(is_name || cli::usage::is_answer(&wrong), "{page}: {typed}: {wrong}");
             }
         }
     }
@@ -261,7 +261,7 @@ fn the_settings_of_the_reference_are_those_of_the_program() {
     let rows = table(REFERENCE, "| key in config.toml |");
     let in_reference: Vec<&str> = rows.iter().map(|row| row[0].trim_matches('`')).collect();
     assert_eq!(in_reference, keys);
-    let help = commands::shell_parser().render_long_help().to_string();
+    let help = cli::shell_parser().render_long_help().to_string();
     for row in &rows {
         for variable in row[2].split(", ").filter(|cell| !cell.is_empty()).map(|cell| cell.trim_matches('`'))
         {
@@ -274,12 +274,12 @@ fn the_settings_of_the_reference_are_those_of_the_program() {
 /// Codes with their exit codes: the table and the program agree, in order.
 #[test]
 fn the_codes_of_the_documents_are_those_of_the_program() {
-    let wrong = serde_json::from_str::<commands::api::Code>("\"?\"").unwrap_err().to_string();
+    let wrong = serde_json::from_str::<cli::api::Code>("\"?\"").unwrap_err().to_string();
     let names = wrong.split_once("expected one of ").unwrap().1.split(" at line").next().unwrap();
     let codes = names.split(", ").map(|name| name.trim_matches('`'));
     let mine: Vec<(String, String)> = codes
         .map(|name| {
-            let code: commands::api::Code = serde_json::from_value(name.into()).unwrap();
+            let code: cli::api::Code = serde_json::from_value(name.into()).unwrap();
             (format!("`{name}`"), code.exit_code().to_string())
         })
         .collect();

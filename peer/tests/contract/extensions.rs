@@ -1,6 +1,6 @@
 //! A file has the format that its typed extension promises, or the reply says what it is and how to convert it.
 
-use commands::command_line;
+use cli::command_line;
 
 use crate::world::set_ups::album;
 use crate::world::{Home, World};

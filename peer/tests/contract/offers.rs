@@ -4,9 +4,9 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::process::Command;
 
-use commands::command_line;
-use commands::names::Spelling;
-use commands::ui::offers::Scope;
+use cli::command_line;
+use cli::names::Spelling;
+use cli::ui::offers::Scope;
 
 use crate::world::terminal::Person;
 use crate::world::{Home, World};
@@ -44,7 +44,7 @@ fn offers_in(text: &str) -> Vec<Vec<String>> {
         let typed: Vec<&str> = name.into_iter().chain(words.take_while(|word| !is_in(PROSE, word))).collect();
 
         // The program's name also stands in sentences, and before the commands that only the shell has.
-        if typed.first().is_some_and(|name| commands::prompt_command(name).is_some()) {
+        if typed.first().is_some_and(|name| cli::prompt_command(name).is_some()) {
             offers.push(command_line::split(&typed.join(" ")).unwrap());
         }
     }
@@ -80,23 +80,23 @@ fn recorded_texts() -> String {
         files.map(|file| std::fs::read_to_string(file.unwrap().path()).unwrap()).collect()
     };
     let (samples, goldens) =
-        (read_all("../crates/commands/src/ui/snapshots"), read_all("tests/contract/goldens"));
+        (read_all("../crates/ui/cli/src/ui/snapshots"), read_all("tests/contract/goldens"));
 
     let texts = samples.lines().filter(|line| !line.trim_start().starts_with(['{', '"']));
     let hints = goldens.lines().filter(|line| line.starts_with("hint: ") && !line.contains("usage: "));
     let mut text = texts.chain(hints).collect::<Vec<_>>().join("\n").replace(HOSTILE, "trip");
 
     // The longest first, as `invite` is the beginning of `invites`.
-    let mut names = commands::names::prompt_command_names().to_vec();
+    let mut names = cli::names::prompt_command_names().to_vec();
     names.sort_by_key(|name| std::cmp::Reverse(name.len()));
     for name in names {
-        let at_prompt = format!("/{}", commands::names::to_camel_case(&name));
+        let at_prompt = format!("/{}", cli::names::to_camel_case(&name));
         text = text.replace(&format!("calotype {name}"), &at_prompt);
     }
 
     let is_command = |word: &str| {
         let name = word.trim_start_matches('(').trim_end_matches([',', ';', ':', '.', '?', ')']);
-        name.strip_prefix('/').and_then(commands::prompt_command).is_some()
+        name.strip_prefix('/').and_then(cli::prompt_command).is_some()
     };
     let mark =
         |word: &str| if is_command(word.trim_end()) { word.replacen('/', "\0/", 1) } else { word.to_owned() };
@@ -123,7 +123,7 @@ fn the_offers_of_all_recorded_replies_run() {
 
         // A sentence may name a command without its arguments, as in "/restore brings it back".
         let is_only_named = matches!(words[1..], [] | ["--album", "trip"] | [.., "accept"]);
-        match commands::parse_line(&words) {
+        match cli::parse_line(&words) {
             Err(_) if is_only_named => continue,
             Ok(_) if is_in(NOT_RUN, words[0]) => continue,
             _ => {}

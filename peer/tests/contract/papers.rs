@@ -15,7 +15,7 @@ fn commands() -> Vec<Vec<String>> {
         }
     }
     let mut all = Vec::new();
-    add(&commands::shell_parser(), &[], &mut all);
+    add(&cli::shell_parser(), &[], &mut all);
     all
 }
 

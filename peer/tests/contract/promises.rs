@@ -132,16 +132,14 @@ fn flags_of_every_command() {
     let tour = home.json(&["get-metadata", "--album", "tour"]);
     let id = tour["album_id"].as_str().unwrap();
     assert_eq!(home.json(&["get-images", "--album", id])["images"][0]["name"], "a.bmp");
-    for command in
-        commands::shell_parser().get_subcommands().chain(commands::prompt_parser().get_subcommands())
-    {
+    for command in cli::shell_parser().get_subcommands().chain(cli::prompt_parser().get_subcommands()) {
         for flag in ["album", "json", "yes", "no-input"] {
             let has = command.get_arguments().any(|arg| arg.get_long() == Some(flag));
             assert!(has, "{} does not take --{flag}", command.get_name());
         }
     }
     // No password comes from a flag's value or the environment.
-    let all = commands::shell_parser();
+    let all = cli::shell_parser();
     let args = all.get_arguments().chain(all.get_subcommands().flat_map(clap::Command::get_arguments));
     let args = args.filter(|arg| arg.get_action().takes_values());
     let secret: BTreeSet<_> =

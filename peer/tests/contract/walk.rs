@@ -29,7 +29,7 @@ fn of_clap(command: &clap::Command) -> BTreeSet<String> {
 /// A command that is added without its calls is seen here, and so is one that went and left its calls or goldens.
 #[test]
 fn every_command_has_its_calls_and_goldens() {
-    let (shell, prompt) = (of_clap(&commands::shell_parser()), of_clap(&commands::prompt_parser()));
+    let (shell, prompt) = (of_clap(&cli::shell_parser()), of_clap(&cli::prompt_parser()));
     let mine = prompt.difference(&shell).cloned().collect::<BTreeSet<_>>();
     assert_eq!(names(CALLS), shell, "left: the calls of calls.rs; right: the commands of the shell");
     assert_eq!(names(LINES), mine, "left: the lines of calls.rs; right: the prompt's own commands");
@@ -159,7 +159,7 @@ impl Story<'_> {
         let (message, hint) = (error["message"].as_str().unwrap(), error["hint"].as_str().unwrap());
         assert!(!message.is_empty() && !hint.is_empty(), "{}: {error}", self.call.name);
         assert!(text.err.contains(message) && text.err.contains(hint), "{text:?} is not {error}");
-        let code: commands::api::Code = serde_json::from_value(error["code"].clone()).unwrap();
+        let code: cli::api::Code = serde_json::from_value(error["code"].clone()).unwrap();
         assert_eq!(i32::from(code.exit_code()), text.code, "{error}");
         let (text, json) = (redact.text(&text.err), redact.json(value.clone()));
         format!("{}{text}{json}\nexit {}\n", self.shown(words), code.exit_code())

@@ -167,7 +167,7 @@ fn chat_with_the_mark_of_a_command_stays_as_it_was_said() {
     let world = World::new();
     let peers = world.trip(&["alice", "bob"]);
     // Neither a shell nor a script passes this character on.
-    peers[1].control().get(commands::api::Say::new(None, SAID));
+    peers[1].control().get(cli::api::Say::new(None, SAID));
     crate::world::one_digest(&[&peers[0].control(), &peers[1].control()]);
 
     let alice = world.home("alice");

@@ -5,7 +5,7 @@ use std::process::Stdio;
 
 use crate::world::output::Capture as _;
 use crate::world::{self, World, bmp};
-use commands::api::{Register, Secret};
+use cli::api::{Register, Secret};
 use serde_json::Value;
 
 #[test]

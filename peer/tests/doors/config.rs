@@ -144,7 +144,7 @@ fn tests_never_ask_the_router_for_a_port() {
     // The set-ups that other tests, scripts and benchmarks share.
     let root = std::path::Path::new(env!("CARGO_MANIFEST_DIR")).parent().unwrap();
     for file in [
-        "crates/web/tests/harness/members.js",
+        "crates/ui/gallery-server/tests/harness/members.js",
         "lab/tests/suite/album.rs",
         "peer/examples/figures.rs",
         "peer/tests/released/stage.rs",

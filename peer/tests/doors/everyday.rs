@@ -5,7 +5,7 @@ use std::process::{Child, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
-use commands::api::{Register, Secret};
+use cli::api::{Register, Secret};
 use serde_json::Value;
 
 use crate::world::output::Capture as _;

@@ -4,7 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use commands::api::{Export, ExportReport, ExportRound, SelectFlags};
+use cli::api::{Export, ExportReport, ExportRound, SelectFlags};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
 

@@ -2,9 +2,9 @@
 
 use std::collections::BTreeSet;
 
-use commands::names::{Spelling, to_camel_case};
-use commands::ui::Paint;
-use commands::ui::help::HelpPages;
+use cli::names::{Spelling, to_camel_case};
+use cli::ui::Paint;
+use cli::ui::help::HelpPages;
 
 use crate::retired_words::corrections;
 use crate::world::World;
@@ -40,8 +40,8 @@ fn words_of(line: &str) -> Vec<String> {
 /// The hint for a line of the prompt that is not understood.
 fn hint_for(line: &str) -> String {
     let words = words_of(line);
-    let error = commands::parse_line(&words).expect_err(line);
-    messages::marks::without_marks(&commands::usage::failure_of_line(&error, &words, Spelling::Slash).hint)
+    let error = cli::parse_line(&words).expect_err(line);
+    messages::marks::without_marks(&cli::usage::failure_of_line(&error, &words, Spelling::Slash).hint)
 }
 
 fn page(spelling: Spelling, topic: &[&str]) -> String {
@@ -61,7 +61,7 @@ fn the_first_guess_or_its_suggestion_leads_to_the_command() {
         let run = alice.run(&[], &format!("{guess}\n"));
 
         let has_led_there = if run.code == 0 {
-            let has_run = commands::prompt_command(&words_of(guess)[0]).unwrap().get_name();
+            let has_run = cli::prompt_command(&words_of(guess)[0]).unwrap().get_name();
             commands.contains(&format!("/{}", to_camel_case(has_run)).as_str())
         } else {
             let hint = run.err.lines().find(|line| line.starts_with("hint: ")).unwrap();
@@ -157,7 +157,7 @@ fn aliases_run_in_the_shell_and_in_scripts() {
     assert!(alice.ok(&["chat"]).contains("albums are fun"));
 
     let completions = alice.ok(&["completions", "fish"]);
-    for (alias, _) in commands::aliases::ALIASES {
+    for (alias, _) in cli::aliases::ALIASES {
         assert!(completions.contains(&format!("-a \"{alias}\"")), "{alias}");
     }
 }
@@ -190,7 +190,7 @@ fn every_way_to_ask_gives_the_same_help() {
 #[test]
 fn the_help_of_each_command_begins_with_examples_and_fits_80_columns() {
     for (spelling, parser) in
-        [(Spelling::Shell, commands::shell_parser()), (Spelling::Slash, commands::prompt_parser())]
+        [(Spelling::Shell, cli::shell_parser()), (Spelling::Slash, cli::prompt_parser())]
     {
         for command in parser.get_subcommands() {
             let help = page(spelling, &[command.get_name()]);
@@ -224,14 +224,14 @@ fn the_help_of_each_command_begins_with_examples_and_fits_80_columns() {
 #[test]
 fn each_command_is_in_one_group_and_no_group_is_named_like_a_command() {
     for (spelling, parser) in
-        [(Spelling::Shell, commands::shell_parser()), (Spelling::Slash, commands::prompt_parser())]
+        [(Spelling::Shell, cli::shell_parser()), (Spelling::Slash, cli::prompt_parser())]
     {
         let mut listed = Vec::new();
 
         for section in page(spelling, &["all"]).split("\n\n") {
             let (group, rows) = section.split_once(":\n").unwrap();
             assert!(
-                parser.find_subcommand(group).is_none() && commands::prompt_command(group).is_none(),
+                parser.find_subcommand(group).is_none() && cli::prompt_command(group).is_none(),
                 "{group}"
             );
             assert_eq!(page(spelling, &[group]).trim_end(), rows.trim_end());
@@ -239,7 +239,7 @@ fn each_command_is_in_one_group_and_no_group_is_named_like_a_command() {
             let first_lines = rows.lines().filter(|line| !line.starts_with("   "));
             let names =
                 first_lines.map(|line| line.split_whitespace().next().unwrap().trim_start_matches('/'));
-            listed.extend(names.map(commands::names::to_kebab_case));
+            listed.extend(names.map(cli::names::to_kebab_case));
         }
 
         let all: BTreeSet<String> =
@@ -274,7 +274,7 @@ fn no_page_of_the_help_has_a_retired_word() {
     let mut offences = Vec::new();
 
     for (spelling, parser) in
-        [(Spelling::Shell, commands::shell_parser()), (Spelling::Slash, commands::prompt_parser())]
+        [(Spelling::Shell, cli::shell_parser()), (Spelling::Slash, cli::prompt_parser())]
     {
         let mut topics: Vec<Vec<&str>> = vec![vec![], vec!["all"], vec!["flags"], vec!["selecting"]];
         for command in parser.get_subcommands() {

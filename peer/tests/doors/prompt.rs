@@ -6,7 +6,7 @@ use std::time::Instant;
 
 use crate::world::terminal::Person;
 use crate::world::{self, PATIENCE, World, wait_for};
-use commands::api::{Chat, Say};
+use cli::api::{Chat, Say};
 use rustix::process::Signal;
 
 /// Alice is half-way through a line when bob says something: it appears above, and her line is as it was. Tab finishes
@@ -221,7 +221,7 @@ fn a_forgotten_slash_tells_nobody() {
     alice.line("");
     wait_for("her words", || {
         let chat = bob.ask(Chat::default().into());
-        let chat: commands::api::ChatLines = chat.unwrap().take().unwrap();
+        let chat: cli::api::ChatLines = chat.unwrap().take().unwrap();
         let said: Vec<&str> = chat.lines.iter().map(|line| line.text.as_str()).collect();
         assert!(said.is_empty() || said == ["open sunset.jpg"], "{said:?}");
         (!said.is_empty()).then_some(())

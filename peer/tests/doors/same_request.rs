@@ -3,9 +3,10 @@
 
 use std::path::Path;
 
-use commands::command_line::{self, TypedLine};
-use commands::settings::Settings;
-use commands::{CommonCommand, Context, DoorTask, GlobalFlags, PromptCommand, ShellCommand};
+use cli::command_line;
+use cli::command_line::TypedLine;
+use cli::settings::Settings;
+use cli::{CommonCommand, Context, DoorTask, GlobalFlags, PromptCommand, ShellCommand};
 
 #[derive(Debug, Clone, Copy)]
 enum Door {
@@ -45,17 +46,17 @@ const FURTHER_LINES: [&str; 9] = [
 /// `None` if the words are no command of the table.
 fn parse(door: Door, words: &[String]) -> Option<(CommonCommand, GlobalFlags)> {
     if matches!(door, Door::Prompt | Door::Script) {
-        let (line, _) = commands::parse_line(words).ok()?;
+        let (line, _) = cli::parse_line(words).ok()?;
         let PromptCommand::Common(command) = line.command else { return None };
         return Some((command, line.flags));
     }
 
-    let (cli, _) = commands::parse_shell([&["calotype".to_owned()], words].concat()).ok()?;
+    let (cli, _) = cli::parse_shell([&["calotype".to_owned()], words].concat()).ok()?;
     let Some(ShellCommand::Common(command)) = cli.command else { return None };
     Some((command, cli.flags))
 }
 
-type Build = fn(CommonCommand, &Context<'_>) -> commands::api::Result<DoorTask>;
+type Build = fn(CommonCommand, &Context<'_>) -> cli::api::Result<DoorTask>;
 
 /// A refusal is given as its message.
 fn read(door: Door, words: &[String], folder: &Path, build: Build) -> Result<DoorTask, String> {
@@ -128,7 +129,7 @@ fn every_door_makes_the_same_request_of_the_same_words() {
 
     let is_in_table =
         |command: &&clap::Command| <CommonCommand as clap::Subcommand>::has_subcommand(command.get_name());
-    let table: Vec<_> = commands::prompt_commands().filter(is_in_table).collect();
+    let table: Vec<_> = cli::prompt_commands().filter(is_in_table).collect();
     assert!(table.len() > 80, "{}", table.len());
 
     for command in table {

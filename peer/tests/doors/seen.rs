@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::process::Stdio;
 
-use commands::api::{LoseGossip, Net, Traffic};
+use cli::api::{LoseGossip, Net, Traffic};
 use node::run::{clock_ms, rfc3339};
 use serde_json::Value;
 

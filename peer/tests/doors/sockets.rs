@@ -70,7 +70,7 @@ fn a_node_whose_sockets_were_removed_goes_on() {
 
     std::fs::create_dir(&run).unwrap();
     let usual = peers[0].control();
-    wait_for("a socket in its place", || usual.ask(commands::api::Status::default().into()).ok());
+    wait_for("a socket in its place", || usual.ask(cli::api::Status::default().into()).ok());
     let folders = folders(&world, "alice");
     assert!(folders.len() == 2 && folders.iter().all(|folder| folder.is_dir()));
     for node in [peers.remove(0), bob] {

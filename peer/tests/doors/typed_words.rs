@@ -1,6 +1,6 @@
 //! What the resolver makes of names with spaces, of removed photos, and of names of the wrong kind.
 
-use commands::command_line;
+use cli::command_line;
 
 use crate::world::terminal::Person;
 use crate::world::{Home, Run, Up, World};
@@ -123,7 +123,7 @@ fn is_misread(result: &Run) -> bool {
 fn every_command_that_takes_a_name_knows_spaces_the_trash_and_other_kinds() {
     let lines = || LINES.iter().map(|(line, _)| *line).chain(LINES_WITH_MEMBER.iter().copied());
     let mut unlisted = Vec::new();
-    for command in commands::prompt_commands().filter(|command| command.get_positionals().next().is_some()) {
+    for command in cli::prompt_commands().filter(|command| command.get_positionals().next().is_some()) {
         let name = command.get_name();
         let is_listed =
             lines().any(|line| command_of(line) == name) || WITHOUT_NAMES.split(' ').any(|it| it == name);

@@ -3,8 +3,8 @@
 use std::io::Write as _;
 use std::os::unix::net::UnixStream;
 
-use commands::api::Watch;
-use commands::control::lines::request_line;
+use cli::api::Watch;
+use cli::control::lines::request_line;
 use crdt::id::{AlbumId, BlobHash};
 use engine::wire::{Answer, Call, RefusalCode, decode_answer, encode_call};
 

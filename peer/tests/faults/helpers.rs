@@ -1,8 +1,8 @@
 //! Members share work: real processes that help, freeze and die, and a result that is the same whoever made it.
 
+use cli::api::{FilterMany, FilteredImages, Progress, Reply, Request, Stage, StageAct};
+use cli::control::lines::Event;
 use codec::{Media, Metadata, encode_as};
-use commands::api::{FilterMany, FilteredImages, Progress, Reply, Request, Stage, StageAct};
-use commands::control::lines::Event;
 use filters::{Channels, Raster, Samples};
 use rustix::process::Signal;
 use serde_json::Value;

@@ -104,7 +104,7 @@ fn hang(dir: std::path::PathBuf) {
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {
-        let _node = commands::start(config, node::StartChoices::default(), None).await.unwrap();
+        let _node = cli::start(config, node::StartChoices::default(), None).await.unwrap();
         loop {
             std::thread::park();
         }

@@ -2,7 +2,7 @@
 
 use std::collections::BTreeSet;
 
-use commands::api::KeepCopies;
+use cli::api::KeepCopies;
 use serde_json::{Value, json};
 
 use crate::images::stacks::add_stacks;
@@ -208,7 +208,7 @@ fn a_person_can_keep_another_copy_than_the_best() {
         keep(json!([["absent.jpg", "sea.bmp"]])).unwrap_err().unwrap().contains("original of absent.jpg")
     );
     let reply = keep(json!([["absent.jpg", "sea.bmp"], ["sea-small.bmp", "sea-turned.bmp"]]));
-    assert_eq!(reply.unwrap().take::<commands::api::KeptBest>().unwrap().skipped, ["absent.jpg"]);
+    assert_eq!(reply.unwrap().take::<cli::api::KeptBest>().unwrap().skipped, ["absent.jpg"]);
     assert_eq!(removed(), ["hill.bmp", "sea-turned.bmp"]);
 }
 
@@ -241,7 +241,8 @@ fn a_raw_is_better_than_a_larger_copy_and_a_film_is_no_copy() {
     let _peer = world.trip(&["alice"]);
     let home = world.home("alice");
     // All these files show one picture.
-    let sample = |name: &str| format!("{}/../crates/codec/tests/media/{name}", env!("CARGO_MANIFEST_DIR"));
+    let sample =
+        |name: &str| format!("{}/../crates/media/codec/tests/media/{name}", env!("CARGO_MANIFEST_DIR"));
     let small =
         codec::decode(&std::fs::read(sample("tenth.png")).unwrap(), &codec::Limits::default()).unwrap();
     let filters::Samples::U8(samples) = &small.raster.samples else { panic!("it has 8 bits") };

@@ -345,7 +345,7 @@ fn small_faces_of_a_large_photo_are_found_once_each_and_join_groups() {
 fn a_name_in_the_raw_is_known_to_the_faces_of_its_photo() {
     let world = World::new();
     let (alice, _up) = album(&world, NEVER);
-    let raw = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/codec/tests/media/like-a.nef");
+    let raw = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/media/codec/tests/media/like-a.nef");
     fs::copy(raw, world.path("shot.nef")).unwrap();
     let face = Raster::new(48, 48, Channels::Rgb, Samples::U8(vec![128; 48 * 48 * 3])).unwrap();
     for (name, media) in [("shot.jpg", codec::Media::Jpeg), ("later.png", codec::Media::Png)] {

@@ -250,7 +250,7 @@ fn what_cannot_be_read_is_skipped_and_counted() {
     for name in ["small.avif", "h264-rotated.mp4"] {
         alice.ok(&[
             "add-image",
-            &format!("{}/../crates/codec/tests/media/{name}", env!("CARGO_MANIFEST_DIR")),
+            &format!("{}/../crates/media/codec/tests/media/{name}", env!("CARGO_MANIFEST_DIR")),
         ]);
     }
     // Even without the model, `index` has it tried again.

@@ -3,7 +3,7 @@
 mod all_albums;
 mod duplicates;
 mod faces;
-#[path = "../../../crates/models/siglip/tests/suite/hub.rs"]
+#[path = "../../../crates/features/search/models/siglip/tests/suite/hub.rs"]
 mod hub;
 mod index;
 mod large;

@@ -229,7 +229,7 @@ fn every_command_that_selects_looks_up_the_place_and_the_search() {
         "turn" => "90",
         _ => "",
     };
-    let parser = commands::shell_parser();
+    let parser = cli::shell_parser();
     let selects =
         |command: &&clap::Command| command.get_arguments().any(|flag| flag.get_long() == Some("place"));
     let commands = parser.get_subcommands().filter(selects).map(clap::Command::get_name);

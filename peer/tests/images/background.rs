@@ -14,7 +14,7 @@ const SEA: [u8; 3] = [10, 90, 200];
 
 /// Writes `her.png` and `her.jpg`, a photo of a person, and `sea.png`, which has one colour.
 fn write_pictures(world: &World) {
-    let photo = include_bytes!("../../../crates/painting/tests/astronaut.rgb").to_vec();
+    let photo = include_bytes!("../../../crates/media/painting/tests/astronaut.rgb").to_vec();
     let files = [
         ("her.png", Media::Png, 64, photo.clone()),
         ("her.jpg", Media::Jpeg, 64, photo),

@@ -18,7 +18,7 @@ fn album(world: &World) -> Home<'_> {
 
 /// A file as phones and cameras write it.
 fn sample(name: &str) -> PathBuf {
-    Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media").join(name)
+    Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/media/codec/tests/media").join(name)
 }
 
 fn put(world: &World, name: &str, bytes: &[u8]) {

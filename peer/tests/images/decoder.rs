@@ -11,10 +11,11 @@ use std::task::Poll;
 use std::time::Duration;
 
 use crate::world::{Run, World, bmp, wait_eagerly, wait_for};
+use cli::Color;
+use cli::api::{Code, PictureFile, ShownImage};
+use cli::names::Spelling;
+use cli::ui::{Ui, picture};
 use codec::{CodecError, Media, Metadata, decode, decode_small, encode_as};
-use commands::api::{Code, PictureFile, ShownImage};
-use commands::ui::{Ui, picture};
-use commands::{Color, names::Spelling};
 use decoder::{DecodeError, Decoder, Decoding, Limits, RowsPiece};
 use filters::{Channels, Raster, Samples};
 use rustix::process::{Pid, Signal, kill_process};

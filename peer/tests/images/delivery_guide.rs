@@ -50,7 +50,7 @@ fn fill_cards(world: &World) {
 /// Gives each photo that the line shows two or five stars.
 fn rate_in_browser(world: &World, member: &str, line: &str) {
     let home = world.home(member);
-    let words = commands::command_line::split(&line[1..]).unwrap();
+    let words = cli::command_line::split(&line[1..]).unwrap();
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let mut person = Person::start(home.command(&words).env("CALOTYPE_GRAPHICS", "blocks"), 100, 24);
 

@@ -1,5 +1,5 @@
 //! `export --web`: what its files tell, and what further exports into the same folder do. A browser tries the page itself, in
-//! `crates/web/tests/export.spec.js`.
+//! `crates/ui/gallery-server/tests/export.spec.js`.
 
 use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
@@ -22,7 +22,7 @@ fn album<'a>(world: &'a World, pictures: &[&str]) -> Home<'a> {
 }
 
 fn copy_sample(world: &World, name: &str) {
-    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media");
+    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/media/codec/tests/media");
     std::fs::copy(samples.join(name), world.path(name)).unwrap();
 }
 

@@ -13,7 +13,8 @@ const MEMORY_BYTES_MAX: u64 = 150_000_000;
 
 /// A phone's film, which a box of pictures makes `size` bytes long. Most of it is a hole. A location follows it.
 pub(crate) fn write_film(path: &Path, size: u64) {
-    let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media/hevc-rotated.mov");
+    let sample =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/media/codec/tests/media/hevc-rotated.mov");
     let start = std::fs::read(sample).unwrap();
     let end = b"\0\0\0\x26udta\0\0\0\x1e\xa9xyz\0\x12\x15\xc7+46.9480+007.4474/";
     let pictures_bytes = size - (start.len() + end.len()) as u64;

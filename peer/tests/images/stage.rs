@@ -133,7 +133,8 @@ fn a_video_is_painted_by_members_without_ffmpeg() {
     alice.ok(&["create-album", "trip"]);
     alice.ok(&["add-user", "bob"]);
     bob.ok(&["enter-album", "trip"]);
-    let sample = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media/h264-rotated.mp4");
+    let sample =
+        Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/media/codec/tests/media/h264-rotated.mp4");
     std::fs::copy(sample, world.path("beach.mp4")).unwrap();
     alice.ok(&["add-image", "beach.mp4"]);
     world.sync(&users);
@@ -323,7 +324,7 @@ fn a_painted_clip_is_steady_and_verified() {
 /// `lab/tests/suite/algorithms.rs` has the vote itself, as that needs the lab's program.
 #[test]
 fn no_browser_may_name_a_lab() {
-    use commands::api::{Access, Request, Stage, StageAct};
+    use cli::api::{Access, Request, Stage, StageAct};
 
     let access = |act| Request::from(Stage { album: None, act, wording: Default::default() }).access();
     let lab = || "https://lab.example.org".to_owned();
@@ -333,7 +334,10 @@ fn no_browser_may_name_a_lab() {
         access(StageAct::Keep { new_name: None, lab: Some(lab()), overrules: false }),
         Access::Terminal
     );
-    assert_eq!(access(StageAct::Keep { new_name: None, lab: None, overrules: false }), Access::Visitor);
+    assert_eq!(
+        access(StageAct::Keep { new_name: None, lab: None, overrules: false }),
+        Access::PairedTemporarily
+    );
 }
 
 #[test]

@@ -336,7 +336,7 @@ fn outdated_previews_are_made_anew_in_spare_time_and_go_with_a_purge() {
     hdr::write_hdr_files(&world, "pq", hdr::DAYLIGHT);
     std::fs::write(world.path("mask.dng"), raws::dng_with_mask()).unwrap();
     std::fs::write(world.path("lossy.dng"), raws::dng_with_jpeg_xl(&world)).unwrap();
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/codec/tests/media/h264-rotated.mp4");
+    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/media/codec/tests/media/h264-rotated.mp4");
     std::fs::copy(sample, world.path("ordinary.mp4")).unwrap();
     let home = world.home("alice");
     home.ok(&["register", "alice", "--password-file", "pw"]);

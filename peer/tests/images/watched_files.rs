@@ -8,7 +8,7 @@ use serde_json::Value;
 use super::watched_folder::{alice_with_camera, start, wait_for_photos, watch_job};
 use crate::world::{Home, World, wait_for};
 
-const PHOTO: &[u8] = include_bytes!("../../../crates/codec/tests/media/motion-photo.jpg");
+const PHOTO: &[u8] = include_bytes!("../../../crates/media/codec/tests/media/motion-photo.jpg");
 /// This much of the photo can be decoded, but counts as damaged.
 const HALF: &[u8] = PHOTO.split_at(20_000).0;
 

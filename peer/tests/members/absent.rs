@@ -6,8 +6,8 @@ use std::os::unix::net::UnixStream;
 use std::process::Command;
 use std::time::{Duration, Instant};
 
-use commands::api::Watch;
-use commands::control::lines::request_line;
+use cli::api::Watch;
+use cli::control::lines::request_line;
 use rustix::process::Signal;
 use serde_json::Value;
 

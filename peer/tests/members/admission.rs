@@ -3,7 +3,7 @@
 use std::fs;
 use std::process::Command;
 
-use commands::api::{Consent, EnterAlbum};
+use cli::api::{Consent, EnterAlbum};
 use serde_json::{Value, json};
 
 use crate::find::places::{COLOSSEUM, photo};

@@ -252,12 +252,11 @@ fn another_machine_of_who_quits_keeps_its_copy_and_does_not_bring_the_album_back
 
 #[test]
 fn did_you_mean_knows_other_words_and_offers_no_opposite() {
-    let hint = |typed, spelling| {
-        messages::marks::without_marks(&commands::usage::unknown_command(typed, spelling).hint)
-    };
-    assert_eq!(hint("/getImages", commands::names::Spelling::Shell), "type calotype get-images");
+    let hint =
+        |typed, spelling| messages::marks::without_marks(&cli::usage::unknown_command(typed, spelling).hint);
+    assert_eq!(hint("/getImages", cli::names::Spelling::Shell), "type calotype get-images");
 
-    let at_prompt = |typed| hint(typed, commands::names::Spelling::Slash);
+    let at_prompt = |typed| hint(typed, cli::names::Spelling::Slash);
     for (typed, meant) in [
         ("delete", "/removeImage or /deleteAlbum"),
         ("find", "/search WORDS or /getImages --name PATTERN"),

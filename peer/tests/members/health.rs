@@ -307,7 +307,7 @@ fn an_index_that_cannot_be_written_needs_attention_also_after_a_restart() {
     // Asking as the gallery does, since `status` would keep the index from its spare time.
     let wait_for_index = |up: &Up, state: &str| {
         wait_for("the index's job", || {
-            let health = up.control().ask(commands::api::Health {}.into()).unwrap().json();
+            let health = up.control().ask(cli::api::Health {}.into()).unwrap().json();
             let job = serde_json::from_str::<Value>(&health).unwrap()["jobs"][0].clone();
             (job["state"] == state).then_some(job)
         })

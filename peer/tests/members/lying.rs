@@ -10,7 +10,7 @@ use crate::world::{Up, World, wait_for};
 use central::folder::Folder;
 use central::identity::Identity;
 use central::{Config, Pin, frame, serve};
-use commands::api::CreateAlbum;
+use cli::api::CreateAlbum;
 use crdt::keys::{Certificate, KeyPair};
 use serde_json::{Value, json};
 use tokio::io::{AsyncRead, AsyncWrite, split};

@@ -136,7 +136,7 @@ fn a_short_password_gets_a_warning_when_it_is_chosen() {
     alice.ok(&["create-album", "trip"]);
     assert!(warns("alice", "publish web --url http://127.0.0.1:0/ --password-file short", ""));
 
-    let gallery = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/page/assets/core/forms.js");
+    let gallery = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/ui/gallery-page/assets/core/forms.js");
     let gallery = std::fs::read_to_string(gallery).unwrap();
     assert!(gallery.contains(&format!("ADVISED_PASSWORD_LENGTH = {};", messages::Secret::ADVISED_LENGTH)));
 }

@@ -142,8 +142,8 @@ fn an_update_replaces_the_preview_of_a_film_by_a_renewed_one() {
     }
     let world = World::new();
     let alice = begin(&world);
-    let film =
-        std::path::Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media/hevc-rotated.mov");
+    let film = std::path::Path::new(env!("CARGO_MANIFEST_DIR"))
+        .join("../crates/media/codec/tests/media/hevc-rotated.mov");
     let hash = alice.json(&["add-image", film.to_str().unwrap()])["added"][0]["hash"].take();
     publish(&alice, &[]);
     let before = pieces(&world);

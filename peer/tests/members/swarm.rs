@@ -2,7 +2,7 @@
 
 use std::time::Instant;
 
-use commands::api::{AddUser, CreateAlbum, EnterAlbum, GetImages};
+use cli::api::{AddUser, CreateAlbum, EnterAlbum, GetImages};
 use serde_json::{Value, json};
 
 use crate::world::{Up, World, bitmap, wait_for};
@@ -104,7 +104,7 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
     wait_for("a link", || (alice.status().peers + bob.status().peers == 2).then_some(()));
     for name in shared {
         let (album, hash) = (Some(name.clone()), blake3::hash(name.as_bytes()).to_hex().to_string());
-        let add = commands::api::AddClassic { album: album.clone(), name: "a".to_owned(), hash, size: 7 };
+        let add = cli::api::AddClassic { album: album.clone(), name: "a".to_owned(), hash, size: 7 };
         alice.ask(add.into()).unwrap();
         wait_for(name, || {
             let list = bob.get(GetImages { album: album.clone(), ..GetImages::default() });

@@ -1,30 +1,32 @@
 //! Only `node::custody` counts the places of a file, so that no feature can call a photo safe by a rule of its own.
 
-use super::{root, sources};
+use super::{crate_folders, read_toml, root, sources};
 
 /// Calls that say where a file is, without the rule.
 const RAW_QUESTIONS: [&str; 5] =
     [".copies_in(", ".count_elsewhere(", ".holds(", ".may_be_in_vault(", ".is_vault_near("];
 
-/// The code that has a node at hand.
-const CHECKED: [&str; 12] = [
-    "crates/node/src", "crates/commands-core/src", "crates/commands-albums/src",
-    "crates/commands-editing/src", "crates/commands-members/src", "crates/commands-sharing/src",
-    "crates/commands-upkeep/src", "crates/commands-gallery/src", "crates/commands/src",
-    "crates/household/src", "crates/web/src", "peer/src",
-];
+/// The sources that have a node at hand.
+fn checked_folders() -> Vec<String> {
+    let has_node = |folder: &String| {
+        let manifest = read_toml(&format!("{folder}/Cargo.toml"));
+        manifest.get("dependencies").is_some_and(|dependencies| dependencies.get("node").is_some())
+    };
+    let users = crate_folders().into_iter().filter(has_node);
+    users.chain(["crates/sync/node", "peer"].map(str::to_owned)).map(|folder| folder + "/src").collect()
+}
 
 /// Which files may make which call; an empty text stands for all.
 const ALLOWED: [(&str, &str); 2] = [
-    ("crates/node/src/custody", ""),
+    ("crates/sync/node/src/custody", ""),
     // A vault has to know what is left to send.
-    ("crates/node/src/vaults", ".holds("),
+    ("crates/sync/node/src/vaults", ".holds("),
 ];
 
 #[test]
 fn nothing_but_custody_counts_copies() {
     let mut files = Vec::new();
-    for folder in CHECKED {
+    for folder in checked_folders() {
         sources(&root().join(folder), &mut files);
     }
 

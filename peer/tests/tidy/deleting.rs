@@ -2,32 +2,32 @@
 
 use std::collections::BTreeSet;
 
-use super::{root, shipped_code};
+use super::{crate_folders, root, shipped_code};
 
 /// The files below `crates/` that make a permit. Before you add one, check that its reason holds after a crash at any step.
 const MAKERS_OF_PERMITS: &[&str] = &[
-    "answers/src/mailbox/mod.rs",
-    "answers/src/mailbox/taking.rs",
-    "commands-albums/src/images/export_web/folder.rs",
-    "commands-albums/src/images/writing/delivery.rs",
-    "commands-albums/src/images/writing/followed/leftovers.rs",
-    "commands-members/src/keep/delete_set_aside.rs",
-    "commands-sharing/src/phones/sent_files.rs",
-    "commands-sharing/src/published/answering/intake.rs",
-    "commands-sharing/src/published/space.rs",
-    "dav/src/chunks.rs",
-    "dav/src/tree/folder.rs",
-    "dav/src/tree/state.rs",
-    "household/src/remove.rs",
-    "node/src/keep/aside.rs",
-    "node/src/keep/deleting.rs",
-    "node/src/vaults/copies.rs",
-    "node/src/vaults/deleting.rs",
-    "node/src/vaults/unlogged.rs",
-    "store/src/backup/comparing.rs",
-    "store/src/blobs/lent.rs",
-    "store/src/blobs/uploads.rs",
-    "web/src/uploads/inbox.rs",
+    "features/albums/commands/src/images/export_web/folder.rs",
+    "features/albums/commands/src/images/writing/delivery.rs",
+    "features/albums/commands/src/images/writing/followed/leftovers.rs",
+    "features/phones/commands/src/sent_files.rs",
+    "features/phones/dav/src/chunks.rs",
+    "features/phones/dav/src/tree/folder.rs",
+    "features/phones/dav/src/tree/state.rs",
+    "features/publish/commands/src/answering/intake.rs",
+    "features/publish/commands/src/space.rs",
+    "features/publish/visitor-uploads/src/mailbox/mod.rs",
+    "features/publish/visitor-uploads/src/mailbox/taking.rs",
+    "features/storage/commands/src/delete_set_aside.rs",
+    "sync/node/src/keep/aside.rs",
+    "sync/node/src/keep/deleting.rs",
+    "sync/node/src/vaults/copies.rs",
+    "sync/node/src/vaults/deleting.rs",
+    "sync/node/src/vaults/unlogged.rs",
+    "sync/store/src/backup/comparing.rs",
+    "sync/store/src/blobs/lent.rs",
+    "sync/store/src/blobs/uploads.rs",
+    "ui/gallery-server/src/uploads/inbox.rs",
+    "ui/household/src/remove.rs",
 ];
 
 #[test]
@@ -44,10 +44,10 @@ fn permits_are_made_only_where_their_reasons_are_known() {
 #[test]
 fn nothing_else_deletes_a_file() {
     let helpers = [
-        "crates/platform/src/deleting.rs",
-        "crates/platform/src/scratch.rs",
-        "crates/platform/src/disk/",
-        "crates/remote/src/folder.rs",
+        "crates/base/platform/src/deleting.rs",
+        "crates/base/platform/src/scratch.rs",
+        "crates/base/platform/src/disk/",
+        "crates/sync/remote/src/folder.rs",
     ];
 
     for (path, code) in shipped_code() {
@@ -64,8 +64,9 @@ fn nothing_else_deletes_a_file() {
 /// A crate's own clippy.toml replaces that of the workspace.
 #[test]
 fn each_configuration_of_clippy_forbids_deleting() {
-    let crates = [root(), root().join("crates")].into_iter().flat_map(|folder| folder.read_dir().unwrap());
-    let folders = crates.map(|entry| entry.unwrap().path()).chain([root()]);
+    let at_top = root().read_dir().unwrap().map(|entry| entry.unwrap().path());
+    let libraries = crate_folders().into_iter().map(|folder| root().join(folder));
+    let folders = at_top.chain(libraries).chain([root()]);
     let files: Vec<_> =
         folders.map(|folder| folder.join("clippy.toml")).filter(|file| file.exists()).collect();
     assert!(files.len() > 1);

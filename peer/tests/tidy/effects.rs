@@ -20,7 +20,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
-use super::{root, shipped_code};
+use super::{has_commands, root, shipped_code};
 
 const VERBS: [&str; 3] = ["adds", "moves", "ends"];
 const OBJECTS: [&str; 3] = ["a file", "a place", "a right"];
@@ -36,10 +36,10 @@ struct Lists {
 impl Lists {
     fn read(shell: &clap::Command) -> Self {
         let mut existing = BTreeSet::from_iter(command_names(shell));
-        existing.extend(command_names(&commands::prompt_parser()));
+        existing.extend(command_names(&cli::prompt_parser()));
 
         let mut declared = BTreeMap::new();
-        for (path, code) in shipped_code().iter().filter(|(path, _)| path.starts_with("crates/commands")) {
+        for (path, code) in shipped_code().iter().filter(|(path, _)| has_commands(path)) {
             let in_file = declared_effects(&fs::read_to_string(root().join(path)).unwrap());
 
             // The line of a typed command covers the requests in its file.
@@ -124,13 +124,13 @@ fn drawn_commands(folder: &Path) -> BTreeSet<String> {
 
 #[test]
 fn every_command_declares_its_effects_and_the_model_draws_those_that_have_any() {
-    let complaints = Lists::read(&commands::shell_parser()).complaints();
+    let complaints = Lists::read(&cli::shell_parser()).complaints();
     assert!(complaints.is_empty(), "see the head of peer/tests/tidy/effects.rs: {complaints:#?}");
 }
 
 #[test]
 fn a_new_command_that_deletes_fails_until_the_model_draws_it() {
-    let mut lists = Lists::read(&commands::shell_parser().subcommand(clap::Command::new("shred")));
+    let mut lists = Lists::read(&cli::shell_parser().subcommand(clap::Command::new("shred")));
     assert!(lists.complaints().contains(&"shred needs its effects at the head of its file".to_owned()));
 
     lists.declared.insert("shred".to_owned(), "ends a file".to_owned());

@@ -1,4 +1,4 @@
-//! Holds the order of the folders in `crates/node` and in each crate of commands, which a table at the top of its `lib.rs` states.
+//! Holds the order of the folders in `crates/sync/node` and in each crate that has several, which a table at the top of its `lib.rs` states.
 //! Between the crates, Cargo holds it.
 //!
 //! No import can hide behind a re-export. In `node`, a re-export at the root is followed to the folder that it leads to. Every other
@@ -6,9 +6,9 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
-use super::{root, shipped_code};
+use super::{crate_folders, root, shipped_code};
 
-const COMMAND_CRATES: [&str; 7] = ["core", "albums", "editing", "members", "sharing", "upkeep", "gallery"];
+const HEADING: &str = "//! # The order of the folders";
 
 /// The rank of the crate's root and of the top floor.
 const TOP: usize = usize::MAX;
@@ -16,7 +16,7 @@ const TOP: usize = usize::MAX;
 /// The rank of each folder. A folder may use those of its own rank and below.
 fn stated_ranks(sources: &str) -> BTreeMap<String, usize> {
     let text = std::fs::read_to_string(root().join(sources).join("lib.rs")).unwrap();
-    let section = text.split_once("//! # The order of the folders").unwrap().1;
+    let section = text.split_once(HEADING).unwrap().1;
     let rows = section.lines().filter_map(|line| line.strip_prefix("//! | ")?.split_once(" | "));
 
     let mut ranks = BTreeMap::new();
@@ -140,8 +140,14 @@ fn upward_paths(file: &str, code: &str, ranks: &BTreeMap<String, usize>) -> Vec<
 
 #[test]
 fn the_folders_of_commands_import_only_downwards() {
-    for name in COMMAND_CRATES {
-        let sources = format!("crates/commands-{name}/src/");
+    let states_order = |sources: &String| {
+        std::fs::read_to_string(root().join(sources).join("lib.rs")).unwrap().contains(HEADING)
+    };
+    let all = crate_folders().into_iter().map(|folder| folder + "/src/");
+    let ordered: Vec<String> = all.filter(|sources| sources != NODE_SOURCES).filter(states_order).collect();
+    assert!(ordered.len() > 5);
+
+    for sources in ordered {
         let ranks = stated_ranks(&sources);
         let mut folders = BTreeSet::new();
         let mut complaints = Vec::new();
@@ -164,7 +170,7 @@ fn the_folders_of_commands_import_only_downwards() {
 
 #[test]
 fn an_upward_import_is_found_however_it_is_written() {
-    let ranks = stated_ranks("crates/commands-albums/src/");
+    let ranks = stated_ranks("crates/features/albums/commands/src/");
 
     for (file, code) in [
         ("notes/tag.rs", "use crate::images::save::Save;"),
@@ -184,7 +190,7 @@ fn an_upward_import_is_found_however_it_is_written() {
     assert!(upward_paths("images/save.rs", allowed, &ranks).is_empty());
 }
 
-const NODE_SOURCES: &str = "crates/node/src/";
+const NODE_SOURCES: &str = "crates/sync/node/src/";
 
 /// What every folder of `node` may use: `run`, the helpers in `lib.rs`, and what `lib.rs` re-exports from the crate `platform`.
 const OPEN_IN_NODE: [&str; 7] = [
@@ -195,14 +201,14 @@ const OPEN_IN_NODE: [&str; 7] = [
 /// The imports against the order of `node`: the file, and how the imported path begins. This list may only shrink.
 const NODE_EXCEPTIONS: &[(&str, &str)] = &[
     // The report of a new member also warns if two people have used the same place in an invitation code.
-    ("news/album_changes.rs", "code::answer"),
+    ("news/album_changes.rs", "invitations::answer"),
     // `doctor` explains what `discovery` has measured, while `discovery` returns its result in a type of `doctor`.
     ("health/diagnose/internet.rs", "discovery::internet::dht_silence"),
     ("health/diagnose/routes.rs", "discovery::internet::open_port"),
     // A recovered account enters the albums that its members list.
     ("account/returning/mod.rs", "albums::entering::keep_album"),
     // Signing in starts the network layer, and with it the task that answers guests.
-    ("account/signing_in.rs", "code::hosting"),
+    ("account/signing_in.rs", "invitations::hosting"),
     // The task that notices changes in the household also updates the spare keys of its vaults.
     ("household/tending.rs", "vaults::update_spare_keys_if_due"),
     // Under a storage limit, a download may not be larger than the album states.
@@ -218,9 +224,9 @@ const NODE_EXCEPTIONS: &[(&str, &str)] = &[
     ("albums/entering.rs", "succession::on_entering"),
     ("albums/quitting.rs", "succession::on_entering"),
     // Invitation codes arrive through the session at the central and through the local network, which `discovery` runs.
-    ("discovery/central/session.rs", "code::answer"),
-    ("discovery/central/session.rs", "code::own_codes"),
-    ("discovery/lan/mod.rs", "code::nearby"),
+    ("discovery/central/session.rs", "invitations::answer"),
+    ("discovery/central/session.rs", "invitations::own_codes"),
+    ("discovery/lan/mod.rs", "invitations::nearby"),
     // A node that was started with one album finishes its start when it has loaded the others.
     ("loading/rest.rs", "startup::start_chores"),
 ];

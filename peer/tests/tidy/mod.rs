@@ -19,14 +19,14 @@ const LINES_MAX: usize = 800;
 /// What each pure crate may depend on, and nothing else.
 const WALLS: [(&str, &[&str]); 9] = [
     (
-        "crates/publish",
+        "crates/features/publish/format",
         &[
             "blake3", "crdt", "data-encoding", "futures-util", "messages", "rand", "ring", "serde",
             "serde_json", "unicode-normalization",
         ],
     ),
     (
-        "crates/vault",
+        "crates/features/vaults/format",
         &[
             "aead-stream", "base64", "blake3", "chacha20poly1305", "crdt", "crypto_box", "rand", "serde",
             "serde_json",
@@ -39,21 +39,21 @@ const WALLS: [(&str, &[&str]); 9] = [
             "thiserror", "unicode-normalization", "zeroize",
         ],
     ),
-    ("crates/engine", &["base64", "crdt", "rand", "rand_chacha", "serde", "serde_json", "thiserror"]),
-    ("crates/stage", &["blake3", "crdt", "serde", "serde_json", "thiserror"]),
-    ("crates/together", &["blake3", "crdt", "serde", "serde_json"]),
+    ("crates/sync/engine", &["base64", "crdt", "rand", "rand_chacha", "serde", "serde_json", "thiserror"]),
+    ("crates/sync/stage", &["blake3", "crdt", "serde", "serde_json", "thiserror"]),
+    ("crates/sync/shared-work", &["blake3", "crdt", "serde", "serde_json"]),
     (
-        "crates/filters",
+        "crates/media/filters",
         &["blake3", "bytemuck", "multiversion", "painting", "parking_lot", "rayon", "strsim", "thiserror"],
     ),
     (
-        "crates/find",
+        "crates/features/search/find",
         &[
             "caseless", "country-boundaries", "crdt", "flate2", "jiff", "serde", "serde_json", "thiserror",
             "unicode-normalization",
         ],
     ),
-    ("crates/painting", &["multiversion"]),
+    ("crates/media/painting", &["multiversion"]),
 ];
 
 fn root() -> PathBuf {
@@ -114,9 +114,9 @@ fn the_wire_of_peers_and_the_net_of_peers_stay_where_they_belong() {
     for file in files {
         let text = std::fs::read_to_string(&file).unwrap();
         let inside = |folder: &str| file.starts_with(root().join(folder));
-        if !inside("crates/net") && !file.ends_with("tidy/mod.rs") {
+        if !inside("crates/sync/net") && !file.ends_with("tidy/mod.rs") {
             for foreign in ["zeromq::", "yamux::"] {
-                assert!(!text.contains(foreign), "{}: {foreign} outside crates/net", file.display());
+                assert!(!text.contains(foreign), "{}: {foreign} outside crates/sync/net", file.display());
             }
         }
         // Their tests open the database as another program does.
@@ -125,7 +125,7 @@ fn the_wire_of_peers_and_the_net_of_peers_stay_where_they_belong() {
             .any(|path| file.ends_with(path));
         // Today's store would migrate a recorded database, which has to stay in the release's format.
         let is_recording = file.ends_with("peer/tests/released/moving.rs");
-        let stores = ["crates/store", "crates/jobs", "central"];
+        let stores = ["crates/sync/store", "crates/lab/jobs", "central"];
         if !stores.into_iter().any(inside) && !file.ends_with("tidy/mod.rs") && !holds && !is_recording {
             assert!(!text.contains("rusqlite::"), "{}: SQLite outside the stores", file.display());
         }
@@ -135,6 +135,21 @@ fn the_wire_of_peers_and_the_net_of_peers_stay_where_they_belong() {
 /// The shipped code of the album program and its libraries: each file's path from the root, and its text without its tests.
 fn shipped_code() -> Vec<(String, String)> {
     shipped_code_in(&["central", "crates", "crdt", "peer"])
+}
+
+/// Whether a file of the shipped code is in a crate that defines or runs commands.
+fn has_commands(path: &str) -> bool {
+    let others = ["crates/command/core/", "crates/ui/cli/", "crates/ui/gallery-api/"];
+    path.contains("/commands/src/") || others.iter().any(|folder| path.starts_with(folder))
+}
+
+/// The folders of all crates in `crates/`, from the root.
+fn crate_folders() -> Vec<String> {
+    let manifest = read_toml("Cargo.toml");
+    let entries = manifest["workspace"]["dependencies"].as_table().unwrap().values();
+
+    let folders = entries.filter_map(|entry| entry.get("path")?.as_str());
+    folders.filter(|folder| folder.starts_with("crates/")).map(str::to_owned).collect()
 }
 
 fn shipped_code_in(folders: &[&str]) -> Vec<(String, String)> {
@@ -190,18 +205,18 @@ fn only_platform_calls_the_operating_system() {
         ".sync_all()", ".sync_data()",
     ];
     let (platform, others): (Vec<_>, Vec<_>) =
-        shipped_code().into_iter().partition(|(path, _)| path.starts_with("crates/platform/"));
+        shipped_code().into_iter().partition(|(path, _)| path.starts_with("crates/base/platform/"));
     assert!(platform.iter().any(|(_, code)| code.contains(CALLS[0])) && others.len() > 500);
     for (path, code) in others {
         for call in CALLS {
-            assert!(!code.contains(call), "{path} has {call}, which belongs in crates/platform");
+            assert!(!code.contains(call), "{path} has {call}, which belongs in crates/base/platform");
         }
     }
 }
 
 /// The names of the public fields of `Node`, with those of the `Snapshot` to which it dereferences.
 fn public_fields_of_node() -> Vec<String> {
-    let state = std::fs::read_to_string(root().join("crates/node/src/run/state.rs")).unwrap();
+    let state = std::fs::read_to_string(root().join("crates/sync/node/src/run/state.rs")).unwrap();
 
     let mut names = Vec::new();
     for head in ["pub struct Node {", "pub struct Snapshot {"] {
@@ -224,7 +239,7 @@ fn commands_do_not_write_the_fields_of_node() {
         ".push(", ".extend(", ".entry(", ".get_mut(",
     ];
     let fields = public_fields_of_node();
-    for (path, code) in shipped_code().iter().filter(|(path, _)| path.starts_with("crates/commands")) {
+    for (path, code) in shipped_code().iter().filter(|(path, _)| has_commands(path)) {
         // A chain of calls may go over several lines.
         let code = code.split_whitespace().collect::<Vec<_>>().join(" ").replace(" .", ".");
         for field in &fields {
@@ -288,7 +303,7 @@ fn no_test_is_ignored() {
     sources(&root(), &mut files);
 
     // Its test needs a real Windows, where .github/workflows/check.yml asks for it.
-    files.retain(|file| !file.ends_with("crates/platform/src/local/windows.rs"));
+    files.retain(|file| !file.ends_with("crates/base/platform/src/local/windows.rs"));
 
     for file in files {
         let text = std::fs::read_to_string(&file).unwrap();
@@ -305,10 +320,10 @@ fn every_command_is_written_with_its_origin() {
     let mut files = shipped_code();
     files.retain(|(path, code)| {
         let code: String = code.split_whitespace().collect();
-        !path.starts_with("crates/engine/") && CALLS.iter().any(|call| code.contains(call))
+        !path.starts_with("crates/sync/engine/") && CALLS.iter().any(|call| code.contains(call))
     });
     let paths: BTreeSet<&str> =
-        files.iter().map(|(path, _)| path.trim_start_matches("crates/node/src/")).collect();
+        files.iter().map(|(path, _)| path.trim_start_matches("crates/sync/node/src/")).collect();
 
     // These write only empty ops or the user's name, which are no commands of the history.
     let without_commands = ["account/called.rs", "account/returning/mod.rs", "swarm/mod.rs", "vaults/mod.rs"];
@@ -320,16 +335,16 @@ fn every_command_is_written_with_its_origin() {
 fn photos_enter_an_album_only_through_the_gate() {
     let code = shipped_code();
     let files_with = |texts: &[&str]| -> BTreeSet<&str> {
-        let above_node = code
-            .iter()
-            .filter(|(path, _)| !path.starts_with("crates/node/") && !path.starts_with("crates/engine/"));
+        let above_node = code.iter().filter(|(path, _)| {
+            !path.starts_with("crates/sync/node/") && !path.starts_with("crates/sync/engine/")
+        });
         let files = above_node.filter(|(_, code)| texts.iter().any(|text| code.contains(text)));
         files.map(|(path, _)| path.as_str()).collect()
     };
 
-    assert_eq!(files_with(&["Admitted::new("]), ["crates/commands-core/src/admission/mod.rs"].into());
+    assert_eq!(files_with(&["Admitted::new("]), ["crates/command/core/src/admission/mod.rs"].into());
     let writing = [".write_draft(", ".write_revision(", "LargeEdit::sign("];
-    assert_eq!(files_with(&writing), ["crates/commands-core/src/edits.rs"].into());
+    assert_eq!(files_with(&writing), ["crates/command/core/src/edits.rs"].into());
 }
 
 /// `Blobs::remove_with` has one caller among the program's crates.
@@ -341,6 +356,6 @@ fn only_one_function_can_delete_an_original() {
         files.map(|(path, _)| path.as_str()).collect()
     };
 
-    let deleting = ["crates/node/src/keep/deleting.rs", "crates/store/src/blobs/mod.rs"];
+    let deleting = ["crates/sync/node/src/keep/deleting.rs", "crates/sync/store/src/blobs/mod.rs"];
     assert_eq!(files_with("remove_with("), deleting.into());
 }

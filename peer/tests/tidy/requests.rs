@@ -2,20 +2,20 @@
 
 use std::collections::BTreeSet;
 
-use super::shipped_code;
+use super::{has_commands, shipped_code};
 
 /// A file that names more kinds of request than this has a list.
 const NAMED_MAX: usize = 3;
 
 /// The file whose job it is to tell requests apart.
-const DISPATCHER: &str = "crates/commands/src/registry/in_node.rs";
+const DISPATCHER: &str = "crates/ui/cli/src/registry/in_node.rs";
 
 #[test]
 fn only_the_dispatcher_lists_requests() {
     let mut checked_count = 0;
 
     for (path, code) in shipped_code() {
-        if !path.starts_with("crates/commands") {
+        if !has_commands(&path) {
             continue;
         }
         checked_count += 1;

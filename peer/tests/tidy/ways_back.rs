@@ -16,11 +16,11 @@ fn read(path: &str) -> String {
 
 /// The commands that a page may give, and the routes that take more than `GET`.
 fn actions() -> BTreeSet<String> {
-    let list = read("crates/commands-gallery/src/page_command/list.rs");
+    let list = read("crates/ui/gallery-api/src/page_command/list.rs");
     let arms = list.lines().filter_map(|line| line.trim().strip_prefix('"')?.split_once("\" =>"));
     let mut actions: BTreeSet<String> = arms.map(|(name, _)| name.to_owned()).collect();
 
-    let server = root().join("crates/web/src");
+    let server = root().join("crates/ui/gallery-server/src");
     let mut files = Vec::new();
     sources(&server, &mut files);
     files.retain(|file| !OTHER_SERVERS.iter().any(|folder| file.starts_with(server.join(folder))));
@@ -59,7 +59,7 @@ fn scripts_in(folder: &Path, found: &mut Vec<PathBuf>) {
 /// The code of all scripts below one folder of the page.
 fn page_code(folder: &str) -> String {
     let mut files = Vec::new();
-    scripts_in(&root().join("crates/page/assets").join(folder), &mut files);
+    scripts_in(&root().join("crates/ui/gallery-page/assets").join(folder), &mut files);
     files.iter().map(|file| fs::read_to_string(file).unwrap()).collect()
 }
 
@@ -74,7 +74,7 @@ fn complaint_about(columns: &[&str]) -> Option<&'static str> {
             is_sent.then_some("is sent by the page")
         }
         [_, "undo", effect] => {
-            let code = read("crates/commands-upkeep/src/history/last_change.rs").to_lowercase();
+            let code = read("crates/features/history/commands/src/history/last_change.rs").to_lowercase();
             let (_, rule) = code.split_once("fn undoable_by_user").unwrap();
             let mut allowing = rule.lines().filter(|line| line.contains("=> may_"));
             let is_offered = allowing.any(|line| line.contains(&format!("effect::{effect}")));

@@ -11,7 +11,7 @@ fn no_code_looks_for_literal_words_in_a_failure() {
         ".split_once(\"", "==\"", "!=\"",
     ];
     // It reads the messages of other people's storage services, which have no code for a full account.
-    const ALLOWED: &str = "crates/remote/src/bucket/refusal.rs";
+    const ALLOWED: &str = "crates/sync/remote/src/bucket/refusal.rs";
 
     let mut offences = Vec::new();
     for (path, code) in shipped_code() {
@@ -58,7 +58,7 @@ fn no_script_of_the_pages_searches_a_sentence_of_the_node() {
     assert_eq!(searched_sentences(bad), ["message", "hint", "parameters"]);
 
     let mut script_count = 0;
-    let mut paths = vec![root().join("crates/page/assets"), root().join("lab/src/page")];
+    let mut paths = vec![root().join("crates/ui/gallery-page/assets"), root().join("lab/src/page")];
     while let Some(path) = paths.pop() {
         paths.extend(std::fs::read_dir(&path).into_iter().flatten().map(|entry| entry.unwrap().path()));
 
@@ -79,7 +79,7 @@ fn no_script_of_the_pages_searches_a_sentence_of_the_node() {
 fn every_reason_of_a_failure_has_a_text_in_the_gallery_and_is_in_the_manual() {
     let read = |path: &str| std::fs::read_to_string(root().join(path)).unwrap();
     let (script, manual) =
-        (read("crates/page/assets/core/known_failures.js"), read("docs/reference/errors.md"));
+        (read("crates/ui/gallery-page/assets/core/known_failures.js"), read("docs/reference/errors.md"));
 
     // serde's refusal of an unknown name lists the known ones, each between backticks.
     let refusal = serde_json::from_str::<messages::Reason>(r#"{"kind":"?"}"#).unwrap_err().to_string();
@@ -94,9 +94,9 @@ fn every_reason_of_a_failure_has_a_text_in_the_gallery_and_is_in_the_manual() {
 
 /// Strings that are no messages: how their file's path begins, what they contain, and why they keep their words.
 const DATA_STRINGS: [(&str, &str, &str); 4] = [
-    ("crates/commands-gallery/src/page_command/keys/table.rs", "", "These are the names of JSON keys."),
-    ("crates/commands/src/ui/samples/", "", "Only tests use these samples."),
-    ("crates/jobs/src/", "machine", "It is the name of a column in stored databases."),
+    ("crates/ui/gallery-api/src/page_command/keys/table.rs", "", "These are the names of JSON keys."),
+    ("crates/ui/cli/src/ui/samples/", "", "Only tests use these samples."),
+    ("crates/lab/jobs/src/", "machine", "It is the name of a column in stored databases."),
     ("lab/src/http/auth.rs", "(this machine)", "It is the name of an account in stored databases."),
 ];
 
@@ -203,9 +203,9 @@ const UNMARKED_STRINGS: [(&str, &str, &str); 14] = [
     ("/cli/command_line.rs", "/addImage {line}", "The line is carried out."),
     ("/script/groups.rs", "", "It compares what was typed."),
     ("/doors/demo/", "", "Stories have lines as they are typed at the prompt."),
-    ("crates/browse/", "", "The screen of /browse always has the prompt's spelling."),
-    ("crates/page/", "", "It is shown in a browser."),
-    ("crates/lab-client/", "/login", "It is a route of the job service."),
+    ("crates/ui/browse/", "", "The screen of /browse always has the prompt's spelling."),
+    ("crates/ui/gallery-page/", "", "It is shown in a browser."),
+    ("crates/lab/client/", "/login", "It is a route of the job service."),
     ("crdt/", "", "It is a line of chat."),
 ];
 
@@ -215,8 +215,8 @@ fn unmarked_commands(literal: &str) -> Vec<String> {
     let words = text.split(|c: char| c.is_whitespace() || "\"'`(),;:?".contains(c));
 
     let is_command = |word: &&str| {
-        let name = word.strip_prefix('/').map(commands::names::to_kebab_case);
-        name.is_some_and(|name| commands::names::prompt_command_names().contains(&name))
+        let name = word.strip_prefix('/').map(cli::names::to_kebab_case);
+        name.is_some_and(|name| cli::names::prompt_command_names().contains(&name))
     };
     words.map(|word| word.trim_end_matches('.')).filter(is_command).map(str::to_owned).collect()
 }

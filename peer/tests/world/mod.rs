@@ -10,7 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
-use commands::api::{AddClassic, GetImages, GetOrSet, NodeState, Reply, Request, Status};
+use cli::api::{AddClassic, GetImages, GetOrSet, NodeState, Reply, Request, Status};
 use rustix::process::Signal;
 use serde_json::Value;
 
@@ -83,7 +83,7 @@ impl Control {
     }
 
     /// The reply to a request that has to work.
-    pub(crate) fn get<C: commands::api::Command>(&self, command: C) -> C::Reply {
+    pub(crate) fn get<C: cli::api::Command>(&self, command: C) -> C::Reply {
         self.ask(command.into()).unwrap().take().unwrap()
     }
 

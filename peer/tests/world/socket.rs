@@ -4,8 +4,8 @@ use std::io::{BufRead as _, BufReader, Write as _};
 use std::os::unix::net::UnixStream;
 use std::path::Path;
 
-use commands::api::{Failure, Reply, Request};
-use commands::control::lines::{AnswerReader, Event, request_line};
+use cli::api::{Failure, Reply, Request};
+use cli::control::lines::{AnswerReader, Event, request_line};
 
 /// Sends a request, and returns what the node answers until it hangs up. That is nothing if it cannot be reached.
 pub(crate) fn send(

@@ -8,9 +8,9 @@ use std::thread::ScopedJoinHandle;
 
 use codec::Media;
 use codec::clip::ClipInfo;
+use deflicker::SteadyFrames;
 use filters::{LookFollower, Recipe};
 use serde_json::Value;
-use steadying::SteadyFrames;
 use versions::clip::{Frames, OpenedClip};
 
 use super::{Cut, Frame, FrameStore, MP4, Piece, Source, fetch_film, on_thread};

@@ -18,8 +18,8 @@ use super::clip_source::{Source, film_origin, open_source};
 use super::{Job, ms_since};
 use crate::doors::new_file::{finish_file, write_failure};
 use crate::doors::run_blocking;
-use commands::api::{ApplyReport, Progress, Result};
-use commands::ui::Meter;
+use cli::api::{ApplyReport, Progress, Result};
+use cli::ui::Meter;
 use decoder::child::Memory;
 use decoder::explain::ExplainedError as _;
 
@@ -117,7 +117,7 @@ fn filter(job: &Job, kind: ClipKind, source: Source, decode_ms: f64) -> Result<O
         if stop.is_cancelled() { ControlFlow::Break(()) } else { ControlFlow::Continue(()) }
     };
     let result = job.pool.install(|| {
-        steadying::write_filtered(&mut *frames, recipe, &mut clip_filter, &mut *writer, &mut on_progress)
+        deflicker::write_filtered(&mut *frames, recipe, &mut clip_filter, &mut *writer, &mut on_progress)
     });
     drop(meter);
     let clip = match result {

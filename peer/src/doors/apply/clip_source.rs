@@ -12,7 +12,7 @@ use video::{FilmOrigin, SoundSource};
 
 use crate::doors::image_file::read_file;
 use crate::doors::run_blocking;
-use commands::api::{Purpose, Result};
+use cli::api::{ExportPurpose, Result};
 use decoder::Decoder;
 use decoder::explain::{ExplainedError as _, read_head};
 
@@ -30,7 +30,11 @@ pub(crate) struct Source {
 }
 
 /// Opens the clip in the file `from`. `stop` ends the wait for a frame of a GIF or WebP.
-pub(crate) async fn open_source(from: &Path, purpose: Purpose, stop: &CancellationToken) -> Result<Source> {
+pub(crate) async fn open_source(
+    from: &Path,
+    purpose: ExportPurpose,
+    stop: &CancellationToken,
+) -> Result<Source> {
     let head = read_head(from).unwrap_or_default();
     if let Some(format) = video::video_format(&head) {
         let path = from.to_owned();

@@ -24,8 +24,8 @@ use super::still::Written;
 use super::{Job, filter_progress, ms_since};
 use crate::doors::new_file::write_failure;
 use crate::doors::run_blocking;
-use commands::api::Result;
-use commands::ui::Meter;
+use cli::api::Result;
+use cli::ui::Meter;
 use decoder::explain::ExplainedError as _;
 use decoder::{Picture, PictureRows, RowsPiece};
 

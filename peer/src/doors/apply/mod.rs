@@ -24,10 +24,11 @@ use super::image_file::{decode_file, media_for, read_file};
 use super::interrupt::Interrupt;
 use super::new_file::check_destination;
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, run_blocking};
-use commands::api::{self, ApplyReport, Code, Failure, Purpose, Reply, Result};
-use commands::apply::{Apply, explain_missing_background, explain_missing_style};
-use commands::paths;
-use commands::ui::Ui;
+use cli::api;
+use cli::api::{ApplyReport, Code, ExportPurpose, Failure, Reply, Result};
+use cli::apply::{Apply, explain_missing_background, explain_missing_style};
+use cli::paths;
+use cli::ui::Ui;
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 
@@ -39,7 +40,7 @@ struct Job {
     from: PathBuf,
     /// That path as it was typed.
     typed_from: String,
-    purpose: Purpose,
+    purpose: ExportPurpose,
     to: Destination,
     /// The type of the new file, if it becomes a still picture.
     media: Media,
@@ -90,14 +91,15 @@ async fn apply(
     let context = invocation.context(&invocation.flags);
     let from = paths::resolve_one_file(&flags.from, &context)?;
     let to = Destination::new(paths::make_absolute(&flags.to, &context), flags.force);
-    let purpose = Purpose::OwnPicture { strips_place: flags.strip_gps || context.settings.strip_gps.value };
+    let purpose =
+        ExportPurpose::OwnPicture { strips_place: flags.strip_gps || context.settings.strip_gps.value };
     // With 0 threads, rayon chooses as many as the processor has.
     let pool = rayon::ThreadPoolBuilder::new().num_threads(flags.threads.unwrap_or(0) as usize);
     let pool = pool.build().map_err(|error| {
         Failure::new(Code::Internal, format!("cannot start threads: {error}"), "try fewer --threads")
     })?;
-    let recipe = commands::apply::spell_recipe(&flags.recipe)?;
-    commands::apply::refuse_looks(&recipe)?;
+    let recipe = cli::apply::spell_recipe(&flags.recipe)?;
+    cli::apply::refuse_looks(&recipe)?;
     let clip_kind = ClipKind::of(&to.path);
     let still_media = still_format(&from, &to.path, clip_kind)?;
     let decoder = Decoder::own();
@@ -144,7 +146,7 @@ async fn complete_recipe(
     stop: &CancellationToken,
 ) -> Result<Option<Recipe>> {
     if let Some(path) = draft.background_name() {
-        let file = read_file(decoder, Path::new(path), Purpose::OWN_PICTURE).await;
+        let file = read_file(decoder, Path::new(path), ExportPurpose::OWN_PICTURE).await;
         let file = file.map_err(|failure| explain_missing_background(failure, path))?;
         let Some(background) = stop.run_until_cancelled(decoder.decode(&file)).await else {
             return Ok(None);

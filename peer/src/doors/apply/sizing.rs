@@ -8,7 +8,7 @@ use tokio_util::sync::CancellationToken;
 use super::clip_source::open_source;
 use crate::doors::image_file::read_file;
 use crate::doors::run_blocking;
-use commands::api::{Purpose, Result};
+use cli::api::{ExportPurpose, Result};
 use decoder::Decoder;
 use decoder::explain::{ExplainedError as _, read_head};
 
@@ -26,14 +26,14 @@ pub(super) async fn fit_to_file(
     let is_video = read_head(from).is_ok_and(|head| video::video_format(&head).is_some());
 
     let (width, height) = if is_video {
-        let mut frames = open_source(from, Purpose::OWN_PICTURE, stop).await?.frames;
+        let mut frames = open_source(from, ExportPurpose::OWN_PICTURE, stop).await?.frames;
         let read_size =
             move || frames.next().map(|frame| frame.map(|(raster, _)| (raster.width, raster.height)));
 
         // A video without a frame fails later, when it is filtered.
         run_blocking(read_size).await?.map_err(|error| error.failure())?.unwrap_or((1, 1))
     } else {
-        let bytes = read_file(decoder, from, Purpose::OWN_PICTURE).await?;
+        let bytes = read_file(decoder, from, ExportPurpose::OWN_PICTURE).await?;
         let checked = decoder.check(&bytes).await.map_err(|error| error.failure_of(from.display()))?;
         (checked.probe.width, checked.probe.height)
     };

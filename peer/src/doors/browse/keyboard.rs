@@ -6,8 +6,8 @@ use std::sync::mpsc::{Receiver, Sender, TryRecvError};
 use std::thread::JoinHandle;
 use std::time::{Duration, Instant};
 
-use graphics::input::{Input, Parser};
 use platform::tty;
+use terminal_images::input::{Input, Parser};
 use tokio::sync::mpsc::{UnboundedReceiver, unbounded_channel};
 
 use super::full_screen;

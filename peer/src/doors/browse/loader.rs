@@ -6,14 +6,14 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use browse::{CloseUpPicture, CloseUpRequest, NoPicture, PictureWish, Pictures, Source};
-use commands::api::{Code, Failure, PictureFile, PictureOf, Result, ShownImage};
-use commands::host::run_blocking;
-use commands::ui::picture::{decode_with_metadata, turned_pixels};
+use cli::api::{Code, Failure, PictureFile, PictureOf, Result, ShownImage};
+use cli::host::run_blocking;
+use cli::ui::picture::{decode_with_metadata, turned_pixels};
 use decoder::explain::ExplainedError as _;
 use decoder::{Decoder, Series};
 use filters::{Raster, Recipe};
-use graphics::{Display, Pixels, Sprite};
 use parking_lot::Mutex;
+use terminal_images::{Display, Pixels, Sprite};
 use tokio::sync::Semaphore;
 use tokio::task::{AbortHandle, JoinSet};
 use tokio_util::sync::CancellationToken;

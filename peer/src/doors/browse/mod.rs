@@ -21,13 +21,13 @@ use browse::{
     Action, Browser, CloseUpPicture, CloseUpRequest, Control as TerminalControl, Detail, Outcome, Page,
     PictureWish, Pictures, Screen,
 };
-use commands::api::{Code, ContactSheet, Failure, News, Notice, Result, SheetPage};
-use commands::control::{Control, NewsStream};
-use commands::ui::{Ui, notice};
-use graphics::input::Input;
-use graphics::{Cells, Display, SETTLE_TIME, TypedAhead};
+use cli::api::{Code, ContactSheet, Failure, News, Notice, Result, SheetPage};
+use cli::control::{Control, NewsStream};
+use cli::ui::{Ui, notice};
 use platform::signals::Signal;
 use platform::tty;
+use terminal_images::input::Input;
+use terminal_images::{Cells, Display, SETTLE_TIME, TypedAhead};
 use tokio::sync::mpsc;
 use tokio::time::{MissedTickBehavior, interval, sleep_until, timeout_at};
 use tokio_util::sync::CancellationToken;
@@ -134,7 +134,7 @@ impl Terminal {
     fn clear(&mut self) -> std::io::Result<()> {
         // tmux hands on nothing from a hidden window, and Kitty's pictures would stay above the window that it shows instead.
         if self.is_hidden {
-            graphics::write_around_tmux(&self.screen.forget(&self.display.without_tmux()));
+            terminal_images::write_around_tmux(&self.screen.forget(&self.display.without_tmux()));
         }
         self.full_screen.write(&format!("{}\x1b[0m\x1b[H\x1b[2J", self.screen.forget(&self.display)))?;
         if self.display.goes_past_tmux() {
@@ -192,7 +192,7 @@ impl Session {
         if let Some(coarseness) = self.display.coarseness() {
             self.browser.explain_coarseness(coarseness);
         }
-        graphics::take_typed_input().into_iter().for_each(|input| self.browser.input(input));
+        terminal_images::take_typed_input().into_iter().for_each(|input| self.browser.input(input));
 
         let mut last_frame_time = Instant::now();
         let mut has_new_picture = false;
@@ -256,7 +256,7 @@ impl Session {
     fn open_terminal(&mut self) -> std::io::Result<Terminal> {
         let full_screen = FullScreen::enter()?;
         if self.wants_color {
-            graphics::ask(TypedAhead::Take);
+            terminal_images::ask(TypedAhead::Take);
         }
 
         let keyboard = Keyboard::start();

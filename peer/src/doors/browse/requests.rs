@@ -4,14 +4,15 @@ use std::sync::Arc;
 use std::time::Duration;
 
 use browse::{Action, Detail, Kind, Outcome, Page, PageRequest, Photo, Scope, Stars, Target};
-use commands::api::{
-    self, Code, ContactSheet, Failure, Filter, FilteredImage, History, ImageChoice, ImageEntry, Info, Locate,
-    Log, MyStanding, NotedImages, RateImage, RemoveImage, Reply, Request, Result, SavedFile, Say,
-    SelectFlags, SheetPage, Standing, Turn, Undo,
+use cli::api;
+use cli::api::{
+    Code, ContactSheet, Failure, Filter, FilteredImage, History, ImageChoice, ImageEntry, Info, Locate, Log,
+    MyStanding, NotedImages, RateImage, RemoveImage, Reply, Request, Result, SavedFile, Say, SelectFlags,
+    SheetPage, Standing, Turn, Undo,
 };
-use commands::bare;
-use commands::control::Control;
-use commands::ui::{Paint, render_reply};
+use cli::bare;
+use cli::control::Control;
+use cli::ui::{Paint, render_reply};
 use parking_lot::Mutex;
 use tokio::time::timeout;
 

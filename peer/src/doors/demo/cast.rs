@@ -14,7 +14,7 @@ use super::process::{Process, own_command, wait_until};
 use super::samples;
 use super::settling::{self, Meetings, Unsettled};
 use super::world::list;
-use commands::api::{BlockAccount, Code, Failure, LoseGossip, Result};
+use cli::api::{BlockAccount, Code, Failure, LoseGossip, Result};
 
 /// The name by which a story kills and restarts its central.
 pub(crate) const CENTRAL: &str = "central";

@@ -16,7 +16,7 @@ use super::process::wait_until;
 use super::report::Report;
 use super::steps::compare_current_album;
 use super::world::World;
-use commands::api::{Code, Failure, LastCopiesConsent, RemoveUser, Result};
+use cli::api::{Code, Failure, LastCopiesConsent, RemoveUser, Result};
 use terminal::human::short_id;
 
 /// Mallory, who has read all of the album, sends ops that she may not send.

@@ -7,7 +7,7 @@ use super::peer::Peer;
 use super::process::io_failure;
 use super::settling::{PeerState, read_states};
 use super::world::list;
-use commands::api::{Code, Export, Failure, GetImages, ImageEntry, Replica, Result};
+use cli::api::{Code, Export, Failure, GetImages, ImageEntry, Replica, Result};
 use terminal::human;
 
 /// Compares the copies of the albums that `is_chosen` picks by their names. The peers must have settled. Returns a sentence

@@ -14,7 +14,7 @@ use crdt::op::{Op, fact_hash, facts_root};
 use crdt::{Album, Author};
 
 use super::mallory::failure;
-use commands::api::Result;
+use cli::api::Result;
 
 /// Two ops with valid signatures: one makes her a curator, the other removes the album's images, which others have added. She
 /// may do neither. Also returns how many images that would remove.

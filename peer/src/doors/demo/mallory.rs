@@ -24,7 +24,7 @@ use tokio::sync::mpsc;
 
 use super::forged_ops;
 use super::process::wait_until;
-use commands::api::{Code, Failure, Result};
+use cli::api::{Code, Failure, Result};
 
 /// A peer sorts the album's heads (the last op of each writer) into this many buckets, the leaves of a hash tree.
 const LEAVES: u16 = 64 * 64;

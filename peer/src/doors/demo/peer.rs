@@ -10,17 +10,17 @@ use tokio::process::Command;
 
 use super::process::{Process, io_failure, own_command};
 use crate::doors::script::{AS_ON_TERMINAL, STORY_VARIABLE, failed_line_note};
-use commands::api::{
+use cli::api::{
     AddImage, AddedImages, Code, Failure, GetImages, GetOrSet, ImageEntry, NodeState, OrSet, PartlyDone as _,
     ReadReplicas, Replicas, Reply, Request, Result,
 };
-use commands::control::Control;
+use cli::control::Control;
 
 /// How long one typed line may take.
 const LINE_TIMEOUT: Duration = Duration::from_secs(300);
 /// With these flags a peer keeps to this computer, whatever is typed.
 const LOOPBACK_FLAGS: [&str; 3] = ["--no-lan", "--no-mdns", "--no-internet"];
-/// The gallery translates this name of a computer (`crates/page/assets/core/people.js`).
+/// The gallery translates this name of a computer (`crates/ui/gallery-page/assets/core/people.js`).
 const DEVICE_NAME: &str = "folder on this computer";
 
 pub(crate) struct Peer {
@@ -76,7 +76,7 @@ impl Peer {
 
         let mut command = self.command()?;
         command.args(["up", "--replication", self.strategy]).args(LOOPBACK_FLAGS);
-        command.env(commands::api::DEMO_PEER_VARIABLE, "1");
+        command.env(cli::api::DEMO_PEER_VARIABLE, "1");
         if is_first_start {
             command.args(["--register", "--user", &self.name]);
             command.arg("--password-file").arg(self.dir.join("password"));
@@ -162,7 +162,7 @@ impl Peer {
     }
 
     /// Like [`Peer::ask`], for a request whose reply has a known type.
-    pub(crate) async fn get<C: commands::api::Command>(&self, request: C) -> Result<C::Reply> {
+    pub(crate) async fn get<C: cli::api::Command>(&self, request: C) -> Result<C::Reply> {
         self.ask(request).await?.take()
     }
 
@@ -180,7 +180,7 @@ impl Peer {
     }
 
     pub(crate) async fn status(&self) -> Result<NodeState> {
-        self.get(commands::api::Status::default()).await
+        self.get(cli::api::Status::default()).await
     }
 
     pub(crate) async fn replicas(&self) -> Result<Replicas> {

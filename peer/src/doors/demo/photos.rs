@@ -4,8 +4,8 @@ use std::path::{Path, PathBuf};
 
 use codec::Media;
 
-use commands::api::{Code, Failure, Result};
-use commands::ui::bytes;
+use cli::api::{Code, Failure, Result};
+use cli::ui::bytes;
 
 /// How many of the user's photos the demo uses. The rest of a large folder is left out to keep the demo short.
 const PHOTOS_MAX: usize = 24;

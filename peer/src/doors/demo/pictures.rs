@@ -10,7 +10,7 @@ use std::path::Path;
 use codec::{Media, Metadata};
 use filters::{Channels, Raster, Samples};
 
-use commands::api::{Code, Failure, Result};
+use cli::api::{Code, Failure, Result};
 
 /// Size of a painted picture, in pixels.
 const SIZE: (u32, u32) = (400, 300);

@@ -9,7 +9,7 @@ use platform::process::Tied;
 use serde::de::DeserializeOwned;
 use tokio::process::{Child, Command};
 
-use commands::api::{Code, Failure, Result};
+use cli::api::{Code, Failure, Result};
 
 /// How long the demo waits for something that should happen.
 const WAIT_TIMEOUT: Duration = Duration::from_secs(60);

@@ -14,8 +14,8 @@ use std::time::Instant;
 
 use serde::Serialize;
 
-use commands::api::{Code, SCHEMA};
-use commands::ui::{Ui, clean};
+use cli::api::{Code, SCHEMA};
+use cli::ui::{Ui, clean};
 
 /// Width of the text, in characters.
 const COLUMNS: usize = 80;

@@ -3,7 +3,7 @@
 use std::path::Path;
 
 use super::pictures;
-use commands::api::Result;
+use cli::api::Result;
 
 macro_rules! samples {
     ($($stem:literal)*) => {

@@ -6,7 +6,7 @@ use std::collections::BTreeSet;
 use futures_util::future::try_join_all;
 
 use super::peer::Peer;
-use commands::api::{Replica, Replicas, Result};
+use cli::api::{Replica, Replicas, Result};
 
 /// Who has been connected with whom, as pairs of user ids. These find each other also while the central is down.
 pub(crate) type Meetings = BTreeSet<(String, String)>;

@@ -9,8 +9,8 @@ use super::story::files::StoryFiles;
 use super::story::format::Action;
 use super::story::player::Player;
 use super::world::World;
-use commands::api::{AddUser, Code, CreateAlbum, EnterAlbum, Failure, PromptFacts, Result};
-use commands::ui::bytes;
+use cli::api::{AddUser, Code, CreateAlbum, EnterAlbum, Failure, PromptFacts, Result};
+use cli::ui::bytes;
 
 /// Name of the album of the steps that are no stories.
 const ALBUM: &str = "holiday";
@@ -91,7 +91,7 @@ pub(crate) async fn kill_central(world: &mut World, report: &mut Report) -> Resu
 
 /// Compares all copies of the album that alice is in.
 pub(crate) async fn compare_current_album(world: &World, report: &mut Report) -> Result<()> {
-    let facts: PromptFacts = world.cast.peer("alice")?.get(commands::api::Prompt::default()).await?;
+    let facts: PromptFacts = world.cast.peer("alice")?.get(cli::api::Prompt::default()).await?;
     for sentence in compare_albums(&world.cast, |album| facts.album.as_deref() == Some(album)).await? {
         report.check_passed(sentence);
     }

@@ -1,6 +1,6 @@
 //! The step of `calotype demo` in which alice and bob are never on together, and meet only in a vault.
 
-use commands::api::{AddVault, Result, Sync};
+use cli::api::{AddVault, Result, Sync};
 use node::vaults::Place;
 use remote::{Address, Credentials, Options, Store};
 

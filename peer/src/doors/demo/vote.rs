@@ -13,7 +13,7 @@ use super::pictures::Seed;
 use super::process::wait_until;
 use super::report::Report;
 use super::world::World;
-use commands::api::{AddUser, News, Result, Stage, StageAct, StageState};
+use cli::api::{AddUser, News, Result, Stage, StageAct, StageState};
 
 /// The member who votes twice.
 const MALLORY: &str = "mallory";

@@ -10,7 +10,7 @@ use super::cast::Cast;
 use super::mallory::Mallory;
 use super::peer::Peer;
 use super::pictures::{self, Seed};
-use commands::api::{Code, Failure, Result};
+use cli::api::{Code, Failure, Result};
 
 pub(crate) struct World {
     pub cast: Cast,

@@ -8,8 +8,8 @@ use std::future::pending;
 use std::sync::mpsc::{self, Receiver, RecvTimeoutError};
 use std::time::{Duration, Instant};
 
-use commands::api::Result;
-use commands::host::run_blocking;
+use cli::api::Result;
+use cli::host::run_blocking;
 use platform::wakeups::Changes;
 use tokio::time::sleep_until;
 

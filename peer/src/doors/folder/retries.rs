@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use commands::api::{Code, Failure};
+use cli::api::{Code, Failure};
 use node::health::jobs::JobHealth;
 
 /// The pause before another try doubles from the first of these to the second.
@@ -74,7 +74,7 @@ impl Retries {
 
 #[cfg(test)]
 mod tests {
-    use commands::api::Code;
+    use cli::api::Code;
 
     use super::*;
 

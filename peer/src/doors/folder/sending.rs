@@ -5,12 +5,12 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Instant;
 
-use commands::api::{
+use cli::api::{
     AddedImages, Appeared, Code, Failure, FileVerdict, JudgeWatchedFiles, PartlyDone as _, WatchedFolder,
     is_fault_of_file,
 };
-use commands::control::Control;
-use commands::ui::Ui;
+use cli::control::Control;
+use cli::ui::Ui;
 use tokio_util::sync::CancellationToken;
 
 use super::not_added::NotAddedFiles;

@@ -14,7 +14,7 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
-use commands::api::{Code, Failure};
+use cli::api::{Code, Failure};
 use node::images::import::{self, FolderEntry, FoundPath};
 
 /// How many names one look lists in turn, on average. This limits the cost of a quiet folder, whatever its size.

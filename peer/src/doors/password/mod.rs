@@ -20,11 +20,11 @@ use unicode_normalization::UnicodeNormalization as _;
 pub(super) use self::recovery_words::read_recovery_words;
 use self::tty::{Echo, ask_line, print_line};
 use super::encoding;
-use commands::api::{
+use cli::api::{
     Begin, ChangeLink, ChangePassword, Code, Failure, Login, Recover, Register, Result, RootKeySource, Secret,
 };
-use commands::ui::Ui;
-use commands::{DoorTask, OwnerProof, PasswordCommand, PasswordSource};
+use cli::ui::Ui;
+use cli::{DoorTask, OwnerProof, PasswordCommand, PasswordSource};
 
 /// Longest password, and longest text with recovery words, in bytes.
 const BYTES_MAX: u64 = 1024;
@@ -53,9 +53,9 @@ pub(crate) fn complete_task(task: DoorTask) -> Result<DoorTask, NoPassword> {
 
 /// Prints a paragraph on the terminal, without breaking its words or the commands that it offers.
 fn print_folded(text: &str) {
-    let paragraph = format!("{}\n", commands::ui::clean(text));
+    let paragraph = format!("{}\n", cli::ui::clean(text));
 
-    for line in commands::ui::fold_for_terminal(&paragraph, &std::io::stderr()).lines() {
+    for line in cli::ui::fold_for_terminal(&paragraph, &std::io::stderr()).lines() {
         print_line(line);
     }
 }
@@ -65,7 +65,7 @@ pub(crate) fn new_name_of(task: &DoorTask, home: &Path) -> Option<String> {
     let DoorTask::NeedsPassword { command, from: PasswordSource::Terminal } = task else { return None };
     let (PasswordCommand::Register(user) | PasswordCommand::Login(user)) = command else { return None };
 
-    commands::new_user_name(user).ok().filter(|_| !node::has_account(home))
+    cli::new_user_name(user).ok().filter(|_| !node::has_account(home))
 }
 
 /// As [`complete_task`], for a command that a person may have typed. If it is a login and `home` has no account, they are first
@@ -96,7 +96,7 @@ pub(crate) fn complete_typed_task(
         _ if is_login => {
             let text =
                 format!("There is no account in {} yet. Say no if you have one elsewhere.", home.display());
-            let question = format!("Make the account {}? [Y/n] ", commands::ui::clean(&name));
+            let question = format!("Make the account {}? [Y/n] ", cli::ui::clean(&name));
             if offer(&text, &question).ok_or(NoPassword::Cancelled)? {
                 *command = PasswordCommand::Register(name);
             }
@@ -216,7 +216,7 @@ pub(super) fn read_own_password(from: &PasswordSource, why: &str) -> Result<Secr
 fn ask_name() -> Result<String, NoPassword> {
     loop {
         let name = ask_line("Your name here, as others will see it: ", Echo::On)?;
-        match commands::new_user_name(name.0.trim()) {
+        match cli::new_user_name(name.0.trim()) {
             Ok(name) => return Ok(name),
             Err(failure) => print_line(&format!("{}; {}", failure.message, failure.hint)),
         }
@@ -323,7 +323,7 @@ fn no_password(why: String) -> Failure {
 fn question_for(command: &PasswordCommand) -> String {
     let label = if matches!(command, PasswordCommand::Recover { .. }) { "New password" } else { "Password" };
     match command.user() {
-        Some(user) => format!("{label} of {}: ", commands::ui::clean(user)),
+        Some(user) => format!("{label} of {}: ", cli::ui::clean(user)),
         None if matches!(command, PasswordCommand::OfLink(request) if request.is::<ChangeLink>()) => {
             "The link's new password: ".to_owned()
         }

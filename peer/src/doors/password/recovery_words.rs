@@ -7,8 +7,8 @@ use std::io::Read;
 use super::tty::{ask_lines, print_line};
 use super::{BYTES_MAX, NoPassword};
 use crate::doors::encoding;
-use commands::api::{Code, Failure, Secret};
-use commands::{RECOVERY_WORDS_HEADING, RecoveryWordsSource};
+use cli::api::{Code, Failure, Secret};
+use cli::{RECOVERY_WORDS_HEADING, RecoveryWordsSource};
 use node::account::recovery;
 
 /// Reads the 24 recovery words. They are checked here, so that a misspelt one is reported before anything else is asked.

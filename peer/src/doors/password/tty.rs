@@ -7,7 +7,7 @@ use std::io::{Read as _, Write as _};
 use platform::tty::{self, CTRL_C, Question, Terminal};
 
 use super::{BYTES_MAX, NoPassword};
-use commands::api::{Code, Failure, Secret};
+use cli::api::{Code, Failure, Secret};
 
 /// Whether the terminal shows what is typed.
 #[derive(Clone, Copy, PartialEq, Eq)]
@@ -19,7 +19,7 @@ pub(crate) enum Echo {
 /// Shows a line on the terminal, also if the program's output goes elsewhere.
 pub(crate) fn print_line(line: &str) {
     if let Ok(mut tty) = tty::open().as_ref() {
-        let _ = tty.write_all(format!("{}\n", commands::ui::clean(line)).as_bytes());
+        let _ = tty.write_all(format!("{}\n", cli::ui::clean(line)).as_bytes());
     }
 }
 

@@ -4,7 +4,7 @@ use std::time::Duration;
 
 use tokio::time::Instant;
 
-use commands::api::Notice;
+use cli::api::Notice;
 
 /// For so long a little news waits for more.
 pub(crate) const SHORT_PAUSE: Duration = Duration::from_millis(100);

@@ -5,8 +5,8 @@
 
 use std::path::Path;
 
-use commands::ui::quote_if_needed;
-use commands::{self, names};
+use cli::names;
+use cli::ui::quote_if_needed;
 use platform::names::Style;
 
 /// A text that may be meant by what is typed.
@@ -25,7 +25,7 @@ pub(crate) fn names_for(typed: &str, names: impl IntoIterator<Item = String>) ->
         .into_iter()
         .filter(|name| name.to_lowercase().starts_with(&typed_lowercase))
         .map(|name| Candidate {
-            shown: commands::ui::clean(&name).into_owned(),
+            shown: cli::ui::clean(&name).into_owned(),
             inserted: format!("{} ", quote_if_needed(&name)),
         })
         .collect();
@@ -39,7 +39,7 @@ pub(crate) fn commands_for(typed: &str) -> Vec<Candidate> {
     let mut candidates = command_names_for(typed, "/");
 
     if typed.is_empty() {
-        let everyday = commands::ui::help::everyday_commands().chain(["members", "status", "help", "quit"]);
+        let everyday = cli::ui::help::everyday_commands().chain(["members", "status", "help", "quit"]);
         let everyday: Vec<String> = everyday.map(|name| format!("/{}", names::to_camel_case(name))).collect();
         candidates.retain(|candidate| everyday.contains(&candidate.shown));
     }
@@ -48,7 +48,7 @@ pub(crate) fn commands_for(typed: &str) -> Vec<Candidate> {
 
 /// The commands, groups and topics that begin with what is typed after `/help`, where they have no slash.
 pub(crate) fn topics_for(typed: &str) -> Vec<Candidate> {
-    let mut candidates = names_for(typed, commands::ui::help::topics().map(str::to_owned));
+    let mut candidates = names_for(typed, cli::ui::help::topics().map(str::to_owned));
     candidates.extend(command_names_for(typed, ""));
     candidates
 }
@@ -68,7 +68,7 @@ fn command_names_for(typed: &str, prefix: &str) -> Vec<Candidate> {
         names::prompt_command_names().iter().filter(|name| fits(name)).cloned().collect();
 
     // An alias beside its own command would keep `/rat` from being completed.
-    for (alias, command) in commands::aliases::ALIASES {
+    for (alias, command) in cli::aliases::ALIASES {
         if alias.starts_with(&typed_lowercase) && !fitting.iter().any(|name| name == command) {
             fitting.push(alias.to_owned());
         }
@@ -78,7 +78,7 @@ fn command_names_for(typed: &str, prefix: &str) -> Vec<Candidate> {
 
 /// The flags of a command that begin with what is typed. `--help` comes last.
 pub(crate) fn flags_for(typed: &str, command: &str) -> Vec<Candidate> {
-    let arguments = commands::prompt_command(command).map(clap::Command::get_arguments);
+    let arguments = cli::prompt_command(command).map(clap::Command::get_arguments);
     arguments
         .into_iter()
         .flatten()
@@ -188,7 +188,7 @@ fn paths_in(
             let end = if is_dir { &separator } else { "" };
             let path = format!("{folder}{name}{end}");
             Candidate {
-                shown: commands::ui::clean(&format!("{name}{end}")).into_owned(),
+                shown: cli::ui::clean(&format!("{name}{end}")).into_owned(),
                 inserted: match style {
                     Style::Unix => escape_path(&path, quote, is_dir),
                     Style::Windows => quote_path(&path, quote, is_dir),

@@ -10,8 +10,8 @@
 //! looks at the text of the line, so it can be tested without a terminal.
 
 use super::split_line::split_words;
-use commands::api::NameKind;
-use commands::{self, names};
+use cli::api::NameKind;
+use cli::names;
 
 /// What is expected at the cursor.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -78,7 +78,7 @@ fn find_expected(words: &[String], current_word: &mut CurrentWord) {
     };
     current_word.command = names::to_kebab_case(command.trim_start_matches('/'));
     current_word.expected = Expected::Nothing;
-    let Some(definition) = commands::prompt_command(&current_word.command) else { return };
+    let Some(definition) = cli::prompt_command(&current_word.command) else { return };
     // It may have been typed as an alias.
     definition.get_name().clone_into(&mut current_word.command);
     // `/watch 2s /status`: after the time comes another command line.
@@ -94,8 +94,8 @@ fn find_expected(words: &[String], current_word: &mut CurrentWord) {
     let typed_arguments = read_arguments(definition, arguments);
     current_word.album = typed_arguments.album;
     // `filter --all` and `filter --tag best` need no image name, so the recipe is expected at once.
-    let skips_image = current_word.command == "filter"
-        && arguments.iter().any(|word| commands::api::is_selecting_flag(word));
+    let skips_image =
+        current_word.command == "filter" && arguments.iter().any(|word| cli::api::is_selecting_flag(word));
     current_word.arguments_before = typed_arguments.positional_count + usize::from(skips_image);
     current_word.expected = if let Some(flag) = typed_arguments.open_flag {
         expected_value(flag)

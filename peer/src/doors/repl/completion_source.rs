@@ -6,8 +6,8 @@ use std::time::Duration;
 use parking_lot::Mutex;
 
 use super::super::Invocation;
-use commands::api::{NameKind, Names};
-use commands::control::Control;
+use cli::api::{NameKind, Names};
+use cli::control::Control;
 
 /// How long a key press waits for the node's answer.
 const ANSWER_TIMEOUT: Duration = Duration::from_millis(300);

@@ -10,7 +10,7 @@ use std::borrow::Cow;
 use std::panic::resume_unwind;
 use std::sync::Arc;
 
-use commands::api::NameKind;
+use cli::api::NameKind;
 use rustyline::completion::{Completer, Pair};
 use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::{Hint, Hinter};
@@ -22,7 +22,7 @@ use super::complete::{self, Expected};
 use super::completion_source::CompletionSource;
 use super::hints::{GreyHint, Usage, hint};
 use super::live_prompt::LivePrompt;
-use commands::ui::{Paint, screen_columns};
+use cli::ui::{Paint, screen_columns};
 
 pub(crate) struct Helper {
     /// Asks the running peer for the names of images, albums and members.

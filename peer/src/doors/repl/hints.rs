@@ -11,7 +11,7 @@ use rustyline::hint::Hint;
 
 use super::candidates;
 use super::complete::{self, CurrentWord, Expected};
-use commands::names;
+use cli::names;
 
 /// A command and its arguments, as hints show them.
 pub(crate) struct Usage {
@@ -24,9 +24,9 @@ pub(crate) struct Usage {
 pub(crate) fn usages() -> Vec<Usage> {
     let usage = |command: &clap::Command| Usage {
         name: names::to_camel_case(command.get_name()),
-        arguments: commands::usage::arguments(command).split_whitespace().map(str::to_owned).collect(),
+        arguments: cli::usage::arguments(command).split_whitespace().map(str::to_owned).collect(),
     };
-    commands::prompt_parser().get_subcommands().map(usage).collect()
+    cli::prompt_parser().get_subcommands().map(usage).collect()
 }
 
 /// A hint that is shown in grey after the cursor.

@@ -1,6 +1,6 @@
 //! Decides what the prompt's history (the up arrow, and its file) keeps of a typed line: everything except secrets.
 
-use commands::bare;
+use cli::bare;
 
 use super::paste;
 use super::slips::{self, InputLine};

@@ -5,7 +5,7 @@
 //! runs one, this process does. Four things go on at the same time:
 //! - [`Reader`] runs readline on a thread of its own.
 //! - [`NewsDisplay`] prints what other members do, above the line that is being typed.
-//! - [`web::Server`] serves the gallery, if the user has asked for it.
+//! - [`gallery_server::Server`] serves the gallery, if the user has asked for it.
 //! - The loop in this file waits for a line. Meanwhile it keeps the text of the prompt up to date, and replaces a node that has
 //!   ended. `paste.rs` and `run_line.rs` carry out the line, unless `slips` has found that it was not meant as it stands.
 
@@ -26,12 +26,12 @@ use self::recent_chat::RecentChat;
 use super::interrupt::Interrupt;
 use super::line_meaning::NextPage;
 use super::{CANCELLED, Invocation, block_on, oneshot, report_failure};
-use commands::ParsedLine;
-use commands::api::{Code, Failure, News, Notice, PromptFacts, Reply, Result, Seen};
-use commands::control::suspended_failure;
-use commands::host::Host;
-use commands::names::Spelling;
-use commands::ui::{Ui, notice, render_reply, screen_columns};
+use cli::ParsedLine;
+use cli::api::{Code, Failure, News, Notice, PromptFacts, Reply, Result, Seen};
+use cli::control::suspended_failure;
+use cli::host::Host;
+use cli::names::Spelling;
+use cli::ui::{Ui, notice, render_reply, screen_columns};
 
 mod burst;
 mod candidates;
@@ -74,7 +74,7 @@ pub(crate) fn run(invocation: &Invocation) -> u8 {
             _ = tokio::signal::ctrl_c() => return Ok(CANCELLED),
         };
         host.keep_export_folder(&invocation.settings);
-        platform::tasks::spawn(web::Server::beside_node(&invocation.settings).run());
+        platform::tasks::spawn(gallery_server::Server::beside_node(&invocation.settings).run());
         Prompt::open(invocation, host, ui.clone()).await?.run().await
     });
     saved_modes.restore();
@@ -117,7 +117,7 @@ enum AfterLine {
 impl<'a> Prompt<'a> {
     async fn open(invocation: &'a Invocation, host: Host, ui: Ui) -> Result<Self> {
         if !host.is_own() {
-            commands::host::refuse_other_version(&host.control).await?;
+            cli::host::refuse_other_version(&host.control).await?;
         }
 
         let completion_source = CompletionSource::new(host.control.clone(), invocation);

@@ -21,8 +21,9 @@ use super::live_prompt;
 use super::news_feed::{NewsFeed, PendingNews};
 use super::reader::Printer;
 use crate::doors::password::is_question_open;
-use commands::control::Control;
-use commands::ui::{self, Ui};
+use cli::control::Control;
+use cli::ui;
+use cli::ui::Ui;
 
 /// Who is using the terminal.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]

@@ -19,9 +19,10 @@ use super::news::Output;
 use super::result;
 use crate::doors::lasting_news::{LastingNews, acting_user};
 use crate::doors::recipe_names::with_image_names;
-use commands::api::{self, Notice};
-use commands::control::Control;
-use commands::ui::{Ui, notice};
+use cli::api;
+use cli::api::Notice;
+use cli::control::Control;
+use cli::ui::{Ui, notice};
 
 /// The longest that the prompt waits for the rest of the news which it is going to drop.
 const DRAIN_TIME_MAX: Duration = Duration::from_secs(3);

@@ -4,9 +4,9 @@
 //! it opens, and from then on changes its album only by a command that is typed there. Each of its requests names the album by
 //! its id, so that a half-typed line goes where the prompt says.
 
-use commands::api::{EnterAlbum, Join, Link, Prompt, PromptFacts, Recover};
-use commands::control::Control;
-use commands::{DoorTask, GlobalFlags};
+use cli::api::{EnterAlbum, Join, Link, Prompt, PromptFacts, Recover};
+use cli::control::Control;
+use cli::{DoorTask, GlobalFlags};
 use node::images::view::NO_ALBUM;
 
 pub(crate) struct OwnAlbum {

@@ -9,9 +9,9 @@ use super::slips::{InputLine, Slip};
 use super::{AfterLine, Prompt};
 use crate::doors::interrupt::Interrupt;
 use crate::doors::{password, report_failure};
-use commands::api::Failure;
-use commands::host::run_blocking;
-use commands::ui::shorten;
+use cli::api::Failure;
+use cli::host::run_blocking;
+use cli::ui::shorten;
 use terminal::human;
 
 /// Most chat lines that are sent in one go without a question.

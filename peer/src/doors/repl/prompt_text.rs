@@ -3,8 +3,8 @@
 
 use unicode_width::UnicodeWidthStr as _;
 
-use commands::api::PromptFacts;
-use commands::ui::shorten;
+use cli::api::PromptFacts;
+use cli::ui::shorten;
 
 /// The prompt for a terminal that is `columns` wide. It is shortened until a third of the columns is left for typing.
 pub(crate) fn format_prompt(facts: &PromptFacts, columns: usize) -> String {

@@ -31,8 +31,8 @@ use super::history;
 use super::live_prompt::{LeftReadline, LivePrompt, TypedText};
 use super::paste_end::PasteEnd;
 use super::slips::{self, InputLine};
-use commands::api::{Code, Failure, Result};
-use commands::ui::Paint;
+use cli::api::{Code, Failure, Result};
+use cli::ui::Paint;
 
 /// Prints above the line that is being typed.
 pub(crate) type Printer = Box<dyn ExternalPrinter + Send>;
@@ -242,7 +242,7 @@ fn read_line(
     raw_mode: &mut Option<RawMode>,
 ) -> LineEnd {
     // Keys that were typed while the last command waited for the terminal's answers have been read with those.
-    let left = format!("{begun}{}", graphics::take_typed_text());
+    let left = format!("{begun}{}", terminal_images::take_typed_text());
     let mut typed_text = TypedText { left, right: String::new() };
     loop {
         let prompt = live_prompt.take_prompt();

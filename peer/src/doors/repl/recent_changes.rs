@@ -3,9 +3,9 @@
 //! The node's `undo` looks at one album. After `/deleteAlbum old` in `trip` it would take back the last import into `trip`. So the
 //! prompt remembers the commands that its lines have written. It learns their ids by asking the node before and after each change.
 
-use commands::DoorTask;
-use commands::api::{CreateAlbum, EnterAlbum, Join, LastChange, Logout, Say, Undo, UndoTarget};
-use commands::control::Control;
+use cli::DoorTask;
+use cli::api::{CreateAlbum, EnterAlbum, Join, LastChange, Logout, Say, Undo, UndoTarget};
+use cli::control::Control;
 
 /// The commands that this prompt has written and not taken back, the newest last.
 #[derive(Default)]

@@ -3,8 +3,8 @@
 //! Chat is no part of an album's log, so the node's `undo` passes over it. Somebody who types `/undo` right after a line that went
 //! out by mistake would lose the rating or the import before it instead.
 
-use commands::DoorTask;
-use commands::api::{Chat, OwnLines, Say};
+use cli::DoorTask;
+use cli::api::{Chat, OwnLines, Say};
 
 /// The chat lines that this prompt has sent since its last other change, the newest last.
 #[derive(Default)]

@@ -1,10 +1,10 @@
 //! Draws the result of a vote on an album's stage, where members look at one picture together and vote on a recipe of filters for
 //! it. The prompt shows the drawing above the line that is being typed.
 
-use commands::api::{Picture, Result, ShownImage, Stage, StageAct, StageState};
-use commands::control::Control;
-use commands::load_recipe;
-use commands::ui::Ui;
+use cli::api::{Picture, Result, ShownImage, Stage, StageAct, StageState};
+use cli::control::Control;
+use cli::load_recipe;
+use cli::ui::Ui;
 use decoder::Decoder;
 use tokio_util::sync::CancellationToken;
 

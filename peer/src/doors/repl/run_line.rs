@@ -13,15 +13,16 @@ use crate::doors::question::ask_and_confirm;
 use crate::doors::report_failure;
 use crate::doors::second_reading::{Place, next_try};
 use crate::doors::service::offer;
-use commands::DoorTask;
-use commands::ParsedLine;
-use commands::api::{
+use cli::DoorTask;
+use cli::ParsedLine;
+use cli::api::{
     Code, CreateAlbum, Duplicates, EnterAlbum, EnteredAlbum, Failure, GetImages, GetMetadata, LeaveAlbum,
     Log, News, Notice, Online, Request, Say, Search, Similar, Trash, Undo,
 };
-use commands::command_line::{self, TypedLine};
-use commands::control::was_ending;
-use commands::ui::{Screen, Ui, notice};
+use cli::command_line;
+use cli::command_line::TypedLine;
+use cli::control::was_ending;
+use cli::ui::{Screen, Ui, notice};
 use tokio_util::sync::CancellationToken;
 
 impl Prompt<'_> {
@@ -70,7 +71,7 @@ impl Prompt<'_> {
             Ok(Some(remark)) => self.ui.print_remark(remark),
             Err(failure) => return report_and_stop(&ui, &failure),
         }
-        if let Err(failure) = commands::host::wait_while_suspended(&self.host.control, &ui).await {
+        if let Err(failure) = cli::host::wait_while_suspended(&self.host.control, &ui).await {
             return report_and_stop(&ui, &failure);
         }
 
@@ -192,7 +193,7 @@ impl Prompt<'_> {
     /// After the invitation that `line` has made. While the question stands, no news appears.
     async fn offer_service(&self, line: &str, ui: &Ui) {
         let Ok(TypedLine::Command(words)) = command_line::read(line) else { return };
-        let Ok((parsed, _)) = commands::parse_line(&words) else { return };
+        let Ok((parsed, _)) = cli::parse_line(&words) else { return };
         let settings = &self.invocation.settings;
         if offer::is_due(settings, &self.invocation.line_flags(parsed.flags), &self.host, ui) {
             self.news.use_terminal(TerminalUse::Exclusive);
@@ -211,7 +212,7 @@ impl Prompt<'_> {
         let home = self.invocation.settings.home.value.clone();
         let name_check = match password::new_name_of(&task, &home) {
             Some(user) => {
-                self.host.control.get(commands::api::CheckNewName { user: user.clone() }).await.map(drop)
+                self.host.control.get(cli::api::CheckNewName { user: user.clone() }).await.map(drop)
             }
             None => Ok(()),
         };

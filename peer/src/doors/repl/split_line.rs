@@ -5,7 +5,7 @@
 //! /save 'a b.jpg' "my fo      complete words: /save, a b.jpg      last word: my fo      open quote: "
 //! ```
 
-use commands::command_line::opens_quote;
+use cli::command_line::opens_quote;
 use platform::names::Style;
 
 /// A line divided into words.

@@ -9,10 +9,10 @@ use std::time::{Duration, Instant};
 
 use crate::doors::oneshot::SYNC_MS;
 use crate::doors::perform::CommandError;
-use commands::DoorTask;
-use commands::api::{AddUser, Cause, Code, EnterAlbum, Members, Result, Sync, SyncReport};
-use commands::control::Control;
-use commands::ui::{Ui, clean};
+use cli::DoorTask;
+use cli::api::{AddUser, Cause, Code, EnterAlbum, Members, Result, Sync, SyncReport};
+use cli::control::Control;
+use cli::ui::{Ui, clean};
 
 /// The longest of each of these waits.
 pub(crate) const WAIT: Duration = Duration::from_secs(30);

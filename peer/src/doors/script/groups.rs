@@ -10,11 +10,11 @@ use super::Script;
 use crate::doors::line_meaning::{LineMeaning, LineReader, Source};
 use crate::doors::oneshot::exit_code_without_answer;
 use crate::doors::{CANCELLED, Invocation, report_failure};
-use commands::ParsedLine;
-use commands::api::{AddClassic, AddClassics, AddedImages, Failure, PartlyDone as _};
-use commands::control;
-use commands::ui::Ui;
-use commands::{DoorTask, command_line};
+use cli::ParsedLine;
+use cli::api::{AddClassic, AddClassics, AddedImages, Failure, PartlyDone as _};
+use cli::control;
+use cli::ui::Ui;
+use cli::{DoorTask, command_line};
 
 /// Largest number of entries that are added with one request.
 const GROUP_MAX: usize = 1024;
@@ -123,6 +123,6 @@ fn entry_for_group(invocation: &Invocation, line: &str, album: Option<&str>, ui:
 fn print(answers: Vec<AddedImages>, ui: &Ui) {
     for answer in answers {
         // An error means that nobody reads the output, which is no failure.
-        drop(ui.print_reply(&commands::api::Reply::new(answer.into_reply_for_entry())));
+        drop(ui.print_reply(&cli::api::Reply::new(answer.into_reply_for_entry())));
     }
 }

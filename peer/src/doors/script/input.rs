@@ -7,7 +7,7 @@ use std::time::Duration;
 use tokio::sync::mpsc;
 
 use crate::doors::encoding;
-use commands::api::{Code, Failure, Result};
+use cli::api::{Code, Failure, Result};
 
 /// Longest line of a script, in bytes.
 const LINE_BYTES_MAX: u64 = 1 << 20;
@@ -145,7 +145,7 @@ fn next_line(input: &mut impl BufRead) -> Result<Option<String>, LineError> {
         bytes.pop();
     } else if bytes.len() as u64 == limit {
         input.skip_until(b'\n').map_err(unreadable_script)?;
-        let why = format!("a line of the script is longer than {}", commands::ui::bytes(LINE_BYTES_MAX));
+        let why = format!("a line of the script is longer than {}", cli::ui::bytes(LINE_BYTES_MAX));
         return unreadable_line(Code::TooLarge, why, "cut it into several commands");
     }
     String::from_utf8(bytes).map(Some).or_else(|_| {

@@ -27,13 +27,13 @@ use super::oneshot::{exit_code_of_ended_task, exit_code_with_note, sync_request}
 use super::repl::slips;
 use super::second_reading::{Place, run_typed_task};
 use super::{CANCELLED, Invocation, block_on, exit_code_of_output, report_failure};
-use commands::ParsedLine;
-use commands::api::{AddClassic, Doctor, ExportTree, Reply, Request, Result, Say, Status};
-use commands::control::Control;
-use commands::host::{Host, LOCK_WAIT};
-use commands::names::Spelling;
-use commands::ui::Ui;
-use commands::{DoorTask, command_line};
+use cli::ParsedLine;
+use cli::api::{AddClassic, Doctor, ExportTree, Reply, Request, Result, Say, Status};
+use cli::control::Control;
+use cli::host::{Host, LOCK_WAIT};
+use cli::names::Spelling;
+use cli::ui::Ui;
+use cli::{DoorTask, command_line};
 
 /// Set in the environment of the script that runs one line of a story, so that the line means what it means at the prompt.
 pub(super) const STORY_VARIABLE: &str = "CALOTYPE_STORY_LINE";
@@ -79,7 +79,7 @@ impl<'a> Script<'a> {
     fn start(invocation: &'a Invocation) -> Result<Self> {
         let story_line = std::env::var_os(STORY_VARIABLE);
         if story_line.as_ref().is_some_and(|value| value == AS_ON_TERMINAL) {
-            commands::ui::imitate_terminal();
+            cli::ui::imitate_terminal();
         }
 
         Ok(Script {

@@ -15,11 +15,11 @@ use household::FirstPassword;
 use super::Script;
 use crate::doors::password::{self, NoPassword};
 use crate::doors::{CANCELLED, Invocation, report_failure};
-use commands::ParsedLine;
-use commands::api::{Cause, Code, Failure, PromptFacts, Register, Result, Secret};
-use commands::command_line::TypedLine;
-use commands::ui::{Ui, clean};
-use commands::{
+use cli::ParsedLine;
+use cli::api::{Cause, Code, Failure, PromptFacts, Register, Result, Secret};
+use cli::command_line::TypedLine;
+use cli::ui::{Ui, clean};
+use cli::{
     DoorTask, GlobalFlags, OwnerProof, PasswordCommand, PasswordSource, PromptCommand, RecoveryWordsSource,
     command_line,
 };
@@ -58,7 +58,7 @@ impl Question {
             return None;
         }
 
-        let PromptCommand::Common(command) = commands::parse_line(words).ok()?.0.command else {
+        let PromptCommand::Common(command) = cli::parse_line(words).ok()?.0.command else {
             return None;
         };
         let flags_with_input =
@@ -112,7 +112,7 @@ impl Question {
     fn login_without_account(&self, home: &Path) -> Option<String> {
         match (&self.if_answered, &self.otherwise) {
             (Ok(DoorTask::NeedsPassword { command: PasswordCommand::Login(user), .. }), Err(_)) => {
-                commands::new_user_name(user).ok().filter(|_| !node::has_account(home))
+                cli::new_user_name(user).ok().filter(|_| !node::has_account(home))
             }
             _ => None,
         }
@@ -136,9 +136,9 @@ pub(crate) enum AfterQuestion {
 /// Whether a line begins with a command that may ask for a password, even if it is misspelt or the rest of it is wrong.
 pub(crate) fn may_ask(line: &str) -> bool {
     let first_word = command_line::trim_invisible(line).split_whitespace().next().unwrap_or_default();
-    let command = commands::bare::command_named(first_word.trim_start_matches('/'));
+    let command = cli::bare::command_named(first_word.trim_start_matches('/'));
 
-    let asking_commands = commands::commands_asking_for_password();
+    let asking_commands = cli::commands_asking_for_password();
     let is_misspelt = |typed| terminal::nearest(typed, &asking_commands).is_some();
     let asks = match command {
         Some("set-role") => line.split_whitespace().any(|word| word == "owner"),
@@ -278,7 +278,7 @@ impl Script<'_> {
         let register = Register { user: user.to_owned(), password: Secret::default() };
         let control = self.connect_for(&DoorTask::Ask(register.into())).await?;
 
-        let facts: PromptFacts = control.get(commands::api::Prompt::default()).await?;
+        let facts: PromptFacts = control.get(cli::api::Prompt::default()).await?;
         Ok(facts.central_name.as_deref() == Some(node::account::EMBEDDED))
     }
 
@@ -295,7 +295,7 @@ impl Script<'_> {
 
         // The line above has opened the home.
         let Some(host) = &self.host else { return Ok(None) };
-        match host.control.get(commands::api::CheckNewName { user: user.clone() }).await.map(drop) {
+        match host.control.get(cli::api::CheckNewName { user: user.clone() }).await.map(drop) {
             Ok(()) => return Ok(Some(user)),
             Err(failure) if failure.code == Code::Exists => {
                 let message = format!("{}, but not in this home", failure.message);

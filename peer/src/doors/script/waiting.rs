@@ -11,10 +11,10 @@ use crate::doors::lasting_news::LastingNews;
 use crate::doors::recipe_names::with_image_names;
 use crate::doors::repl::news_feed::{collect_notices, is_own_action};
 use crate::doors::{CANCELLED, report_failure};
-use commands::api::{PromptFacts, Result};
-use commands::control::Control;
-use commands::host::Host;
-use commands::ui::{Ui, notice};
+use cli::api::{PromptFacts, Result};
+use cli::control::Control;
+use cli::host::Host;
+use cli::ui::{Ui, notice};
 
 /// After this long without a line, a script that has no node starts one. A script from a file or from `printf` never waits so long.
 const START_DELAY: Duration = Duration::from_millis(200);
@@ -94,7 +94,7 @@ async fn print_news(control: Control, ui: Ui) {
     let mut news = LastingNews::new(stream);
 
     while let Some(mut notices) = collect_notices(&mut news).await {
-        let facts: PromptFacts = control.get(commands::api::Prompt::default()).await.unwrap_or_default();
+        let facts: PromptFacts = control.get(cli::api::Prompt::default()).await.unwrap_or_default();
         notices.retain(|notice| !is_own_action(notice, facts.user.as_deref()));
 
         let notices = with_image_names(notices, &control).await;

@@ -6,10 +6,10 @@ use std::path::Path;
 use std::process::Stdio;
 use std::time::{Duration, Instant, SystemTime};
 
-use commands::api::{Code, Failure, Result};
-use commands::control::Control;
-use commands::service::{Launch, ServiceFolder, ServiceState};
-use commands::ui::failure::ERROR_LABEL;
+use cli::api::{Code, Failure, Result};
+use cli::control::Control;
+use cli::service::{Launch, ServiceFolder, ServiceState};
+use cli::ui::failure::ERROR_LABEL;
 use platform::signals::Signals;
 use tokio::io::{AsyncBufReadExt as _, BufReader};
 use tokio::process::{Child, Command};
@@ -148,7 +148,7 @@ impl Keeper<'_> {
 
     /// Standard error leads to systemd's journal.
     fn log(&self, line: &str) {
-        commands::ui::write_last_message(&format!("{line}\n"));
+        cli::ui::write_last_message(&format!("{line}\n"));
         let _ = self.folder.add_to_log(line);
     }
 }

@@ -2,16 +2,16 @@
 //!
 //! The system starts `calotype --home HOME service run`: the *keeper* (`keeper.rs`), which waits until the home is free and keeps
 //! `calotype up` running in it. So waiting, restarts and the log are the same on all systems, of which Windows has none of its
-//! own. The keeper and `commands::service` speak through files in the home.
+//! own. The keeper and `cli::service` speak through files in the home.
 
 mod keeper;
 pub(crate) mod offer;
 mod open;
 
-use commands::api::{Reply, Result};
-use commands::control::Control;
-use commands::host::refuse_other_version;
-use commands::service::{HomeService, Service as Arguments, ServiceAction, install};
+use cli::api::{Reply, Result};
+use cli::control::Control;
+use cli::host::refuse_other_version;
+use cli::service::{HomeService, Service as Arguments, ServiceAction, install};
 
 use super::{Invocation, block_on, exit_code_of_output};
 

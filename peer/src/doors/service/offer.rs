@@ -3,17 +3,17 @@
 
 use std::io::IsTerminal as _;
 
-use commands::api::Result;
-use commands::host::{Host, run_blocking};
-use commands::settings::Settings;
-use commands::ui::Ui;
-use commands::{DoorTask, GlobalFlags};
+use cli::api::Result;
+use cli::host::{Host, run_blocking};
+use cli::settings::Settings;
+use cli::ui::Ui;
+use cli::{DoorTask, GlobalFlags};
 
 use super::HomeService;
 use crate::doors::password;
 
 pub(crate) fn is_invitation(task: &DoorTask) -> bool {
-    task.asks::<commands::api::Invite>()
+    task.asks::<cli::api::Invite>()
 }
 
 /// Whether to [`ask`] now, after an invitation with these flags. If so, it counts as asked.
@@ -46,7 +46,7 @@ pub(crate) async fn ask(settings: &Settings, ui: &Ui) -> Result<()> {
     if run_blocking(|| password::is_confirmed(text, question)).await? {
         let answer = super::install(settings, None).await?;
         // This fails only if the terminal is gone.
-        let _ = ui.print_reply(&commands::api::Reply::new(answer));
+        let _ = ui.print_reply(&cli::api::Reply::new(answer));
         ui.print_remark("To undo that, in the shell: \0calotype service remove");
     } else {
         ui.print_remark("To do it later, in the shell: \0calotype service install");

@@ -1,7 +1,7 @@
 //! `calotype service open`, which the desktop's launcher starts: it shows the gallery, whether or not calotype runs.
 
-use commands::api::{Code, Failure, Result};
-use commands::service::HomeService;
+use cli::api::{Code, Failure, Result};
+use cli::service::HomeService;
 
 use crate::doors::Invocation;
 use crate::doors::interrupt::stop_signal;
@@ -25,5 +25,5 @@ async fn open_gallery(invocation: &Invocation) -> Result<()> {
     }
 
     HomeService::of(&invocation.settings).start_if_installed().await?;
-    Box::pin(web::open_from_launcher(&invocation.settings, &invocation.ui(), stop_signal()?)).await
+    Box::pin(gallery_server::open_from_launcher(&invocation.settings, &invocation.ui(), stop_signal()?)).await
 }

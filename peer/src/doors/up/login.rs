@@ -5,16 +5,16 @@
 use std::io::IsTerminal as _;
 
 use crate::doors::{Invocation, password};
-use commands::api::{Code, Failure, NewAccount, PartlyDone as _, Reply, Request, Result};
-use commands::control::Control;
-use commands::ui::{Ui, clean};
-use commands::up::Up;
-use commands::{DoorTask, PasswordCommand, PasswordSource};
+use cli::api::{Code, Failure, NewAccount, PartlyDone as _, Reply, Request, Result};
+use cli::control::Control;
+use cli::ui::{Ui, clean};
+use cli::up::Up;
+use cli::{DoorTask, PasswordCommand, PasswordSource};
 
 /// Logs in or registers the named user. If the running peer has that user already, it needs neither password nor server.
 pub(crate) async fn log_in(invocation: &Invocation, flags: &Up, control: &Control, ui: &Ui) -> Result<()> {
     let Some(user) = flags.user.clone() else { return Ok(()) };
-    if control.get(commands::api::Prompt::default()).await?.user.as_ref() == Some(&user) {
+    if control.get(cli::api::Prompt::default()).await?.user.as_ref() == Some(&user) {
         return Ok(());
     }
     let source = invocation.context(&invocation.flags).password_source("calotype up --user", &user)?;
@@ -52,7 +52,7 @@ fn show_recovery_words(answer: Result<Reply>, ui: &Ui) -> Result<()> {
         // The account may have been made although something after that has failed.
         Err(failure) => (failure.any_reply().cloned(), Some(failure)),
     };
-    if let Some(Ok(session)) = reply.map(Reply::take::<commands::api::Session>)
+    if let Some(Ok(session)) = reply.map(Reply::take::<cli::api::Session>)
         && session.recovery_words.is_some()
     {
         if std::io::stdout().is_terminal() {

@@ -15,11 +15,11 @@ use serde::Serialize;
 
 use super::interrupt::stop_signal;
 use super::{Invocation, block_on};
-use commands::api::{Code, EnterAlbum, Failure, PromptFacts, Result, Unsent};
-use commands::control::Control;
-use commands::host::warn_other_central;
-use commands::ui::Ui;
-use commands::up::Up;
+use cli::api::{Code, EnterAlbum, Failure, PromptFacts, Result, Unsent};
+use cli::control::Control;
+use cli::host::warn_other_central;
+use cli::ui::Ui;
+use cli::up::Up;
 use node::{self, RunningNode};
 
 /// How long to wait for another process that is just leaving the home.
@@ -46,18 +46,18 @@ pub(crate) fn run(invocation: &Invocation, flags: Up) -> Result<u8> {
 async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8> {
     let mut stop_signal = stop_signal()?;
     if flags.user.is_none() {
-        commands::host::warn_if_home_is_missing(&invocation.settings);
+        cli::host::warn_if_home_is_missing(&invocation.settings);
     }
-    let running = commands::host::start_node(&invocation.settings, LOCK_WAIT).await?;
+    let running = cli::host::start_node(&invocation.settings, LOCK_WAIT).await?;
     running.limit_rates(invocation.settings.rate_limits());
     running.delay_purges(invocation.settings.purge_delay.value);
-    let _notifier = commands::start_notifier(&running, &invocation.settings);
+    let _notifier = cli::start_notifier(&running, &invocation.settings);
     warn_other_central(&running, &invocation.settings);
     let ready_file = flags.ready_file.as_ref().map(|file| invocation.absolute(file));
     // A ready file of an earlier run would name a dead process. This process has the home now, so the file is its own to remove.
     let remove_ready_file = || drop(ready_file.as_ref().map(platform::scratch::remove_file));
     remove_ready_file();
-    let server = web::Server::beside_node(&invocation.settings);
+    let server = gallery_server::Server::beside_node(&invocation.settings);
     let household = server.household();
     let result = tokio::select! {
         result = run_node(invocation, flags, &running, server, ui) => result,
@@ -71,7 +71,7 @@ async fn run_service(invocation: &Invocation, flags: &Up, ui: &Ui) -> Result<u8>
             let control = Control::for_own_node(&invocation.settings.home.value, &running);
             // Photos that nobody else is known to have leave only while a node runs, so the user is told of them.
             let request = Unsent { only_new: false, timeout_ms: UNSENT_WAIT.as_millis() as u64 };
-            let warning = Box::pin(commands::host::print_unsent(&control, request, ui));
+            let warning = Box::pin(cli::host::print_unsent(&control, request, ui));
             let _ = tokio::time::timeout(2 * UNSENT_WAIT, warning).await;
         }
         tokio::join!(running.stop(), household.stop())
@@ -85,7 +85,7 @@ async fn run_node(
     invocation: &Invocation,
     flags: &Up,
     running: &RunningNode,
-    server: web::Server,
+    server: gallery_server::Server,
     ui: &Ui,
 ) -> Result<()> {
     let control = Control::for_own_node(&invocation.settings.home.value, running);
@@ -94,9 +94,9 @@ async fn run_node(
         control.ask_at_once(EnterAlbum::new(album).into()).await?;
     }
     platform::tasks::spawn(server.run());
-    commands::keep_export_folder(running.handle(), &invocation.settings);
+    cli::keep_export_folder(running.handle(), &invocation.settings);
     // What the prompt would show has the names of the user and the album.
-    let facts: PromptFacts = control.get(commands::api::Prompt::default()).await?;
+    let facts: PromptFacts = control.get(cli::api::Prompt::default()).await?;
     let ready = Ready {
         control: running.control_socket(),
         peer_address: running.peer_address().await.map(|address| address.to_string()).unwrap_or_default(),

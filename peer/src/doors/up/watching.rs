@@ -3,9 +3,9 @@
 use std::path::Path;
 use std::time::Duration;
 
-use commands::api::{Code, Failure, FolderOwner, WatchedAlbum, WatchedFolder, bind_watch_folder};
-use commands::control::Control;
-use commands::ui::Ui;
+use cli::api::{Code, Failure, FolderOwner, WatchedAlbum, WatchedFolder, bind_watch_folder};
+use cli::control::Control;
+use cli::ui::Ui;
 use node::health::jobs::{JobHealth, JobKind};
 use node::run::Handle;
 use tokio::time::sleep;

@@ -258,17 +258,17 @@ fn faults_of_tv(tv: &Tv, hash: &str) -> Vec<String> {
 
 #[test]
 fn the_table_has_every_command_and_route() {
-    let list = include_str!("../../../../crates/commands-gallery/src/page_command/list.rs");
+    let list = include_str!("../../../../crates/ui/gallery-api/src/page_command/list.rs");
     let commands =
         list.lines().filter_map(|line| Some(line.trim().strip_prefix('"')?.split_once("\" =>")?.0));
     let routers = [
-        include_str!("../../../../crates/web/src/routes.rs"),
-        include_str!("../../../../crates/web/src/guests/routes.rs"),
-        include_str!("../../../../crates/web/src/computer/mod.rs"),
-        include_str!("../../../../crates/web/src/televisions/routes.rs"),
-        include_str!("../../../../crates/web/src/people_at_home.rs"),
-        include_str!("../../../../crates/web/src/pairing/routes.rs"),
-        include_str!("../../../../crates/web/src/uploads/in_pieces.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/routes.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/guests/routes.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/computer/mod.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/televisions/routes.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/people_at_home.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/pairing/routes.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/uploads/in_pieces.rs"),
     ];
     let routes = routers.iter().flat_map(|code| code.split(".route(").skip(1));
     let routes = routes.map(|rest| rest.split('"').nth(1).unwrap().trim_start_matches('/'));
@@ -290,7 +290,7 @@ fn each_kind_of_browser_may_do_what_the_table_says_and_no_more() {
     let images = these(&alice, &["a.bmp"]);
 
     // The requests without a row are for nobody.
-    let others = commands::requests().map(|entry| entry.name).filter(|name| !has_row(name));
+    let others = cli::requests().map(|entry| entry.name).filter(|name| !has_row(name));
     let mut rows: Vec<(&str, &str, Option<&str>)> = rows().collect();
     rows.extend(others.map(|name| ("nobody", name, None)));
     assert!(rows.contains(&("nobody", "shutdown", None)));

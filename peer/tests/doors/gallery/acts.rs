@@ -7,7 +7,7 @@ use super::{Answer, Browser, Gallery, heard, sealed};
 use crate::world::{self, Home, World};
 use serde_json::{Value, json};
 
-/// As in `crates/web/src/limits.rs`.
+/// As in `crates/ui/gallery-server/src/limits.rs`.
 const CHANGE_BYTES_MAX: usize = 4 * 1024 * 1024;
 
 pub(super) const JSON: &str = "Content-Type: application/json";

@@ -266,9 +266,9 @@ fn the_tables_have_every_command_and_route_that_takes_a_photo() {
     let mut missing = Vec::new();
 
     // Commands declare that they take names of images, and the others select images by flags.
-    let with_names = commands::commands_taking_images();
+    let with_names = cli::commands_taking_images();
     let mut typed: Vec<&str> = with_names.iter().map(String::as_str).collect();
-    let parser = commands::shell_parser();
+    let parser = cli::shell_parser();
     let selects = |command: &&clap::Command| {
         command.get_arguments().any(|argument| argument.get_long() == Some("min-rating"))
     };
@@ -279,7 +279,7 @@ fn the_tables_have_every_command_and_route_that_takes_a_photo() {
         |name: &&str| rows(TYPED).any(|(_, words)| words.starts_with(&Vec::from_iter(name.split(' '))));
     missing.extend(typed.into_iter().filter(|name| !is_typed(name)));
 
-    let list = include_str!("../../../../crates/commands-gallery/src/page_command/list.rs");
+    let list = include_str!("../../../../crates/ui/gallery-api/src/page_command/list.rs");
     let arms = list.split("\n        \"").skip(1);
     let readers = ["images(", "one_image(", "select(", "files(", "stacks", "if_chosen(", "chosen_photos("];
     // The arms of `change.rs` read their images there.
@@ -291,9 +291,9 @@ fn the_tables_have_every_command_and_route_that_takes_a_photo() {
     missing.extend(of_page.into_iter().filter(|name| rows(OF_PAGE).all(|(_, words)| words[0] != *name)));
 
     let routers = [
-        include_str!("../../../../crates/web/src/routes.rs"),
-        include_str!("../../../../crates/web/src/guests/routes.rs"),
-        include_str!("../../../../crates/web/src/televisions/routes.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/routes.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/guests/routes.rs"),
+        include_str!("../../../../crates/ui/gallery-server/src/televisions/routes.rs"),
     ];
     let routes = routers.iter().flat_map(|code| code.split(".route(").skip(1));
     let routes = routes.map(|rest| rest.split('"').nth(1).unwrap()).filter(|route| route.contains("{hash}"));

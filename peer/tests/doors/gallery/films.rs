@@ -80,7 +80,7 @@ fn a_copy_for_playing_is_upright_has_no_place_and_is_read_back() {
     let world = World::new();
     let alice = alone(&world);
     set_for_all(&world, "purge_delay = \"1s\"");
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/codec/tests/media/hevc-rotated.mov");
+    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/media/codec/tests/media/hevc-rotated.mov");
     let ffmpeg = |words: &[&str], name: &str| {
         let place = ["-metadata", "location=+46.9480+007.4474/"];
         output_of(Command::new("ffmpeg").args(["-v", "error"]).args(words).args(place).arg(world.path(name)))

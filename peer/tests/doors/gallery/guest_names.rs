@@ -41,7 +41,7 @@ fn no_answer_or_file_names_anybody_when_read_back() {
         ))
         .into_owned()
     };
-    let media = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media");
+    let media = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/media/codec/tests/media");
     KINDS.iter().for_each(|name| _ = std::fs::copy(media.join(name), world.path(name)).unwrap());
     exiftool(&[&WORDS[..], &KINDS].concat());
     let authors =

@@ -17,7 +17,7 @@ use crate::world::output::Capture as _;
 use crate::world::{self, Home, PATIENCE, Up, World, wait_for};
 
 const GUIDE: &str = include_str!("../../../../docs/guide/guests.md");
-/// As in `crates/web/src/limits.rs`.
+/// As in `crates/ui/gallery-server/src/limits.rs`.
 const CONNECTIONS_OF_MACHINE_MAX: usize = 16;
 const GUEST_CONNECTIONS_KEPT: usize = 768;
 

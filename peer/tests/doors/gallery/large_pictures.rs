@@ -58,7 +58,7 @@ fn a_guest_sees_avif_and_jpeg_xl_large_but_gets_no_original_and_no_metadata() {
     let world = World::new();
     let alice = alone(&world);
     let files = [("small.avif", (1200, 900)), ("small.jxl", (600, 450))];
-    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media");
+    let samples = Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/media/codec/tests/media");
     for (name, _) in files {
         std::fs::copy(samples.join(name), world.path(name)).unwrap();
     }

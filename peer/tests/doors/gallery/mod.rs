@@ -37,7 +37,7 @@ mod trash;
 mod tv;
 mod uploads;
 
-/// As in `crates/web/src/limits.rs`.
+/// As in `crates/ui/gallery-server/src/limits.rs`.
 const CONNECTIONS_MAX: usize = 64;
 const NEWS_STREAMS_MAX: usize = 16;
 const PAGE_IMAGES_MAX: usize = 200;

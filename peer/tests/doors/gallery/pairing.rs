@@ -18,7 +18,7 @@ use crate::world::{Home, Up, World, wait_for};
 const FIREFOX: &str = "Mozilla/5.0 (X11; Linux x86_64; rv:133.0) Gecko/20100101 Firefox/133.0";
 const IPHONE: &str = "Mozilla/5.0 (iPhone; CPU iPhone OS 18_1 like Mac OS X) AppleWebKit/605.1.15 (KHTML, like Gecko) \
                       Version/18.1 Mobile/15E148 Safari/604.1";
-/// As in `crates/web/src/limits.rs`.
+/// As in `crates/ui/gallery-server/src/limits.rs`.
 pub(super) const WRONG_LINKS_MAX: usize = 20;
 
 /// The reply of `/gallery` in a script.

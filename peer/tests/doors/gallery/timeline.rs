@@ -7,7 +7,7 @@ use super::{Browser, Gallery};
 use crate::images::stacks::add_stacks;
 use crate::world::{World, wait_for};
 
-/// As in `crates/web/src/limits.rs`.
+/// As in `crates/ui/gallery-server/src/limits.rs`.
 const PAGE_TILES_MAX: usize = 500;
 
 impl Browser<'_> {

@@ -3,7 +3,7 @@
 use std::net::{IpAddr, TcpStream};
 use std::process::Command;
 
-use commands::sharing::{Televisions, is_private_address};
+use cli::sharing::{Televisions, is_private_address};
 use serde_json::{Value, json};
 
 use super::acts::alone;
@@ -12,7 +12,7 @@ use super::pairing::WRONG_LINKS_MAX;
 use crate::readers::{are_installed, output_of};
 use crate::world::{Home, World, wait_for};
 
-/// As in `crates/commands-core/src/entrances/televisions.rs`.
+/// As in `crates/command/core/src/entrances/televisions.rs`.
 const CODE_LIFE_MS: u64 = 5 * 60 * 1000;
 const CODES_MAX: usize = 256;
 const CODES_OF_MACHINE_MAX: usize = 3;

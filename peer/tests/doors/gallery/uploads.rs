@@ -11,7 +11,7 @@ use super::{Answer, Browser, Gallery};
 use crate::images::films::write_film;
 use crate::world::{self, World, wait_for};
 
-/// As in `crates/web/src/limits.rs`.
+/// As in `crates/ui/gallery-server/src/limits.rs`.
 const PIECE_BYTES_MAX: usize = 4 << 20;
 const GROUP_FILES_MAX: usize = 64;
 const FILE_BYTES_MAX: u64 = 64 << 30;

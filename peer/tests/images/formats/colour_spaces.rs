@@ -328,7 +328,7 @@ fn an_avif_whose_boxes_ffmpeg_refuses_gets_a_preview() {
     }
     let world = World::new();
     let folder = super::install_ffmpeg(&world, "case \"$*\" in *'-f mov'*) exit 1 ;; esac");
-    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/codec/tests/media/small.avif");
+    let sample = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/media/codec/tests/media/small.avif");
 
     let home = album(&world);
     super::json_with(&home, &["add-image", sample], ("PATH", &folder));

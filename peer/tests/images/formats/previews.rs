@@ -27,7 +27,7 @@ fn blobs(world: &World, home: &str) -> Vec<std::path::PathBuf> {
 #[test]
 fn no_more_ffmpegs_run_than_there_are_cores() {
     let (world, cores) = (World::new(), std::thread::available_parallelism().unwrap().get());
-    let film = include_bytes!("../../../../crates/codec/tests/media/h264-rotated.mp4");
+    let film = include_bytes!("../../../../crates/media/codec/tests/media/h264-rotated.mp4");
     for number in 0..cores + 4 {
         put(
             &world,

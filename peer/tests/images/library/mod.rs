@@ -39,7 +39,7 @@ pub(super) fn put(world: &World, name: &str, bytes: impl AsRef<[u8]>) {
 }
 
 pub(super) fn sample(name: &str) -> Vec<u8> {
-    std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/codec/tests/media").join(name))
+    std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/media/codec/tests/media").join(name))
         .unwrap()
 }
 

@@ -11,7 +11,7 @@ mod stories;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use commands::{Edits, Lineage, due_after_undo, due_merges};
+use cli::{Edits, Lineage, due_after_undo, due_merges};
 
 use crdt::fact::{Fact, Image, Role, Version};
 use crdt::id::{AlbumSeed, BlobHash, Digest, HeaderHash, Incarnation};

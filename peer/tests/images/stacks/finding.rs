@@ -5,7 +5,7 @@ use crdt::id::{ActorId, BlobHash, Digest, HeaderHash, UserId};
 use crdt::{FactId, ImageView};
 use node::stacks::{Reach, Stacks};
 
-/// As in `crates/node/src/stacks/pairs.rs`.
+/// As in `crates/sync/node/src/stacks/pairs.rs`.
 const FILM_BYTES_MAX: u64 = 32_000_000;
 const STEM_FILES_MAX: u32 = 400;
 

@@ -24,8 +24,8 @@ use crate::world::{Home, World};
 fn write_shot(world: &World, path: &str, year: u16) {
     let (sample, time, new_time) = match &path[path.len() - 3..] {
         "JPG" => ("tests/released/24355c52/files/taken.jpg", "2026:01:31 18:30:00", ":07:14 18:30:05"),
-        "NEF" => ("../crates/codec/tests/media/like-a.nef", "2024:07:14 18:30:05", ":07:14 18:30:05"),
-        _ => ("../crates/codec/tests/media/hevc-rotated.mov", "2024-07-14T18:30:05", "-07-14T18:30:04"),
+        "NEF" => ("../crates/media/codec/tests/media/like-a.nef", "2024:07:14 18:30:05", ":07:14 18:30:05"),
+        _ => ("../crates/media/codec/tests/media/hevc-rotated.mov", "2024-07-14T18:30:05", "-07-14T18:30:04"),
     };
     let mut bytes = std::fs::read(Path::new(env!("CARGO_MANIFEST_DIR")).join(sample)).unwrap();
     while let Some(at) = bytes.windows(time.len()).position(|it| it == time.as_bytes()) {

@@ -22,7 +22,7 @@ fn write(world: &World, name: &str, raster: &Raster, recipe: &str) {
 
 /// Adds a portrait as `up.png`, and as `side.png`, which lies on its side and is turned. `sea.png` and `seaside.png` are such a pair too.
 fn add_pictures(world: &World, home: &Home<'_>) {
-    let samples = include_bytes!("../../../../crates/painting/tests/astronaut.rgb").to_vec();
+    let samples = include_bytes!("../../../../crates/media/painting/tests/astronaut.rgb").to_vec();
     let person = Raster::new(64, 64, Channels::Rgb, Samples::U8(samples)).unwrap();
     write(world, "up.png", &person, "crop:0,0,56,64");
     write(world, "side.png", &person, "crop:0,0,56,64+rotate:270");

@@ -1,8 +1,8 @@
 //! The pieces of answers. Whoever has a link can store any bytes, and can seal any head.
 
-use answers::{CONTENT_BYTES, FILE_BYTES_MAX, FILE_PIECE_BYTES, Secrets, Stored, Waiting};
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
+use visitor_uploads::{CONTENT_BYTES, FILE_BYTES_MAX, FILE_PIECE_BYTES, Secrets, Stored, Waiting};
 
 use crate::{Seed, seed};
 

@@ -1,8 +1,8 @@
 //! Shared work: requests for rows, and what is answered before the pixels.
 
 use crdt::id::{AlbumId, BlobHash};
-use together::limits::MESSAGE_BYTES_MAX;
-use together::{AnswerFrame, Refusal, RefusalCode, RowsRequest, is_rows_request};
+use shared_work::limits::MESSAGE_BYTES_MAX;
+use shared_work::{AnswerFrame, Refusal, RefusalCode, RowsRequest, is_rows_request};
 
 use crate::{Seed, seed};
 

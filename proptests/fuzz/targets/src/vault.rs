@@ -6,7 +6,9 @@ use crdt::id::{BlobHash, VaultId};
 use crdt::keys::KeyPair;
 use rand::SeedableRng as _;
 use rand_chacha::ChaCha8Rng;
-use vault::{Catalog, Claim, LibraryMarker, Link, Log, LogFile, Marker, Name, Pack, Piece, Salvage, Survey};
+use vault_format::{
+    Catalog, Claim, LibraryMarker, Link, Log, LogFile, Marker, Name, Pack, Piece, Salvage, Survey,
+};
 
 use crate::album::{BOB, author, scene};
 use crate::{Seed, seed};
@@ -115,7 +117,7 @@ fn pack_of(pieces: Vec<Piece>) -> Pack {
 
 /// The longest file with the most boxes, and a log file that names one part each of many of the longest films.
 pub fn large() -> Vec<Vec<u8>> {
-    let mut boxes = vec![9; vault::LOG_BYTES_MAX as usize];
+    let mut boxes = vec![9; vault_format::LOG_BYTES_MAX as usize];
     boxes[..3].copy_from_slice(&[1, 0x20, 0]);
     let part = |number: u32| Piece {
         blob: BlobHash(blake3::hash(&number.to_be_bytes()).into()),

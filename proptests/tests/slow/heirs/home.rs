@@ -1,4 +1,4 @@
-//! One device and its albums. It plays the part of `node::succession`, `node::carried` and `commands::succession::keeper`.
+//! One device and its albums. It plays the part of `node::succession`, `node::carried` and `cli::succession::keeper`.
 
 use std::collections::{BTreeMap, BTreeSet};
 

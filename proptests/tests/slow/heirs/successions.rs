@@ -1,4 +1,4 @@
-//! The commands `set-role USER owner`, `continue-album` and `enter-album`, in the steps that `commands::succession` takes.
+//! The commands `set-role USER owner`, `continue-album` and `enter-album`, in the steps that `cli::succession` takes.
 
 use crdt::Album;
 use crdt::fact::Role;

@@ -4,10 +4,10 @@ mod sample;
 
 use super::world::World;
 use crate::doors::{CANCELLED, exit_code_of_output};
-use commands::LinkWish;
-use commands::api::Result;
-use commands::sharing::GalleryFolder;
-use commands::ui::Ui;
+use cli::LinkWish;
+use cli::api::Result;
+use cli::sharing::GalleryFolder;
+use cli::ui::Ui;
 use platform::signals::Signals;
 
 /// Returns the exit code. The caller ends the peers.
@@ -25,7 +25,7 @@ pub(crate) async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) 
         }
         let (home, album) = (alice.home(), Some(sample::ALBUM.to_owned()));
         let wish = LinkWish { home, lan: None, album, port: 0, phone: false, lasts: None, by_name: false };
-        web::print_link(wish, alice.control(), ui).await
+        gallery_server::print_link(wish, alice.control(), ui).await
     };
     let printed = tokio::select! {
         biased;

@@ -7,11 +7,11 @@ use rayon::prelude::*;
 
 use super::super::world::World;
 use super::super::{pictures, samples};
-use commands::api::{
+use cli::api::{
     AddUser, Caption, Code, Comment, CreateAlbum, DescribeAlbum, EnterAlbum, Failure, Filter, RateImage,
     Request, Result, Say, SelectFlags, SetCover, SetPlace, Tag,
 };
-use commands::host::run_blocking;
+use cli::host::run_blocking;
 
 pub(crate) const ALBUM: &str = "Journeys";
 /// Places in [`World::all`].

@@ -2,7 +2,7 @@
 //! built-in demo.
 
 use super::format::Story;
-use commands::api::Result;
+use cli::api::Result;
 
 macro_rules! stories {
     ($($name:literal)*) => {
@@ -33,7 +33,7 @@ mod tests {
     #[test]
     fn every_story_of_the_folder_is_built_in_and_named_in_the_help() {
         let folder = concat!(env!("CARGO_MANIFEST_DIR"), "/../scripts/demos");
-        let parser = commands::shell_parser();
+        let parser = cli::shell_parser();
         let help = parser.find_subcommand("demo").unwrap().clone().render_long_help().to_string();
 
         let mut count = 0;

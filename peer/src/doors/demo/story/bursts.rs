@@ -3,8 +3,8 @@
 use terminal::table::{lay_out_rows, left, right};
 
 use crate::doors::demo::cast::Cast;
-use commands::api::{Net, RateInBurst, Result};
-use commands::ui::bytes;
+use cli::api::{Net, RateInBurst, Result};
+use cli::ui::bytes;
 
 pub(super) async fn play(cast: &mut Cast, names: &[String]) -> Result<String> {
     let mut heads = vec![left("peer"), left("strategy")];

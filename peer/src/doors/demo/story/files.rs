@@ -8,9 +8,10 @@ use std::path::{Component, Path, PathBuf};
 use crate::doors::demo::pictures::{self, Seed};
 use crate::doors::demo::process::io_failure;
 use crate::doors::demo::samples;
-use commands::api::{AddClassic, Result};
-use commands::bare;
-use commands::command_line::{self, TypedLine};
+use cli::api::{AddClassic, Result};
+use cli::bare;
+use cli::command_line;
+use cli::command_line::TypedLine;
 
 /// The flags of `/addImage` whose values are no files.
 const FLAGS_WITH_NAMES: [&str; 3] = ["--as", "--album", "-a"];

@@ -13,8 +13,8 @@ use super::judging::{Expectation, NEXT_STEP};
 use crate::doors::demo::cast::CENTRAL;
 use crate::doors::encoding;
 use crate::doors::prompted_line::{NOBODY, PromptedLine};
-use commands::api::{Code, Failure, Result};
-use commands::{bare, command_line};
+use cli::api::{Code, Failure, Result};
+use cli::{bare, command_line};
 
 /// The name in the prompt of a line that no peer types.
 const NARRATOR: &str = "demo";

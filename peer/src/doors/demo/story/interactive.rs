@@ -14,11 +14,11 @@ use crate::doors::repl::completion_source::CompletionSource;
 use crate::doors::repl::reader::{ReadResult, Reader};
 use crate::doors::repl::slips::InputLine;
 use crate::doors::{Invocation, report_failure};
-use commands::api::{Code, Failure, Result};
-use commands::names::Spelling;
-use commands::ui::failure::ERROR_LABEL;
-use commands::ui::{Ui, clean};
-use commands::{bare, command_line};
+use cli::api::{Code, Failure, Result};
+use cli::names::Spelling;
+use cli::ui::failure::ERROR_LABEL;
+use cli::ui::{Ui, clean};
+use cli::{bare, command_line};
 
 /// The peers of a session that begins without a story.
 const FIRST_PEERS: [&str; 3] = ["alice", "bob", "carol"];

@@ -27,9 +27,9 @@ use super::cast::Cast;
 use super::comparing::compare_albums;
 use super::report::print;
 use crate::doors::Invocation;
-use commands::api::{Code, Failure, Result};
-use commands::demo::Demo;
-use commands::ui::{Ui, bytes, fold_for_terminal};
+use cli::api::{Code, Failure, Result};
+use cli::demo::Demo;
+use cli::ui::{Ui, bytes, fold_for_terminal};
 use terminal::clean::clean_uncut;
 
 /// Longest story, in bytes.
@@ -214,7 +214,7 @@ fn print_news(news: &[NewsLine], ui: &Ui) {
 
 fn print_transcript(transcript: &Transcript, ui: &Ui) {
     if ui.json {
-        let _ = ui.print_text(&commands::ui::json::to_line(transcript));
+        let _ = ui.print_text(&cli::ui::json::to_line(transcript));
         return;
     }
 

@@ -11,8 +11,8 @@ use crate::doors::demo::cast::Cast;
 use crate::doors::demo::peer::Peer;
 use crate::doors::recipe_names::with_image_names;
 use crate::doors::repl::news_feed::{is_left_out, is_own_action};
-use commands::api::{MessageLine, News, Notice, PromptFacts, Result};
-use commands::ui::{message_line, notice};
+use cli::api::{MessageLine, News, Notice, PromptFacts, Result};
+use cli::ui::{message_line, notice};
 
 /// News comes by a connection of its own, so some may still be on its way when the peers have settled.
 const QUIET_TIME: Duration = Duration::from_millis(15);
@@ -140,7 +140,7 @@ async fn summarise(peer: &Peer, mut notices: Vec<Notice>) -> Result<Vec<NewsLine
         return Ok(Vec::new());
     }
 
-    let facts: PromptFacts = peer.get(commands::api::Prompt::default()).await?;
+    let facts: PromptFacts = peer.get(cli::api::Prompt::default()).await?;
     notices.retain(|notice| !is_own_action(notice, facts.user.as_deref()));
     let notices = with_image_names(notices, peer.control()).await;
 

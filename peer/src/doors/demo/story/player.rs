@@ -10,8 +10,8 @@ use crate::doors::demo::cast::{Cast, not_running_failure};
 use crate::doors::demo::peer::{Answer, Peer};
 use crate::doors::demo::world::list;
 use crate::doors::repl::prompt_text::format_prompt;
-use commands::api::{Code, Failure, PromptFacts, Result};
-use commands::bare;
+use cli::api::{Code, Failure, PromptFacts, Result};
+use cli::bare;
 
 /// Wide enough that no prompt is shortened.
 const PROMPT_COLUMNS: usize = 200;
@@ -56,7 +56,7 @@ impl<'a> Player<'a> {
             return Ok(format!("{} (killed) > ", peer.name));
         }
 
-        let facts: PromptFacts = peer.get(commands::api::Prompt::default()).await?;
+        let facts: PromptFacts = peer.get(cli::api::Prompt::default()).await?;
         let facts = PromptFacts { user: Some(peer.name.clone()), ..facts };
         Ok(format_prompt(&facts, PROMPT_COLUMNS))
     }
@@ -189,7 +189,7 @@ impl<'a> Player<'a> {
 
 /// Checks that a peer is in the album that its prompt names, since the command would otherwise act on another one.
 async fn check_album(peer: &Peer, named_album: &str) -> Result<()> {
-    let facts: PromptFacts = peer.get(commands::api::Prompt::default()).await?;
+    let facts: PromptFacts = peer.get(cli::api::Prompt::default()).await?;
 
     // A real prompt shortens a long name with an ellipsis, and the name itself may end in brackets.
     let is_named = |album: &String| match named_album.strip_suffix('…') {

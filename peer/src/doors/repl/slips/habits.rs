@@ -5,8 +5,8 @@
 //! ordinary word (`getImages`). Otherwise what follows must look like arguments: `rate sunset.jpg 5` is held back, and "rate this
 //! one please" is chat.
 
-use commands::api::{Code, Failure};
-use commands::{bare, command_line};
+use cli::api::{Code, Failure};
+use cli::{bare, command_line};
 
 use super::everyday_words::is_everyday;
 use super::{IsName, Slip};
@@ -157,7 +157,7 @@ impl Typed<'_> {
 
 /// Whether a word is one of the fixed words that a command takes first, as in `config show` and `storage limit`.
 fn is_keyword_of(name: &str, word: &str) -> bool {
-    let Some(command) = commands::prompt_command(name) else { return false };
+    let Some(command) = cli::prompt_command(name) else { return false };
     let values = command.get_positionals().next().map(clap::Arg::get_possible_values).unwrap_or_default();
     command.find_subcommand(word).is_some() || values.iter().any(|value| value.get_name() == word)
 }

@@ -1,7 +1,7 @@
 //! Finds *slips*: lines without a slash that were not meant for the album's chat, where every member would read them.
 //!
 //! `secrets.rs` finds recovery words, codes and links, and `habits.rs` commands and what people type in a shell. Both err on the
-//! side of holding a line back, since `/say` sends it all the same. Scripts have a simpler rule of their own (`commands::bare`).
+//! side of holding a line back, since `/say` sends it all the same. Scripts have a simpler rule of their own (`cli::bare`).
 
 mod everyday_words;
 mod habits;
@@ -9,9 +9,9 @@ mod secrets;
 #[cfg(test)]
 mod tests;
 
-use commands::api::{Code, Failure};
-use commands::bare;
-use commands::command_line::trim_invisible;
+use cli::api::{Code, Failure};
+use cli::bare;
+use cli::command_line::trim_invisible;
 
 /// Whether a word is the name of an album, or that of an image with or without its ending.
 pub(crate) type IsName<'a> = &'a dyn Fn(&str) -> bool;
@@ -86,7 +86,7 @@ pub(crate) fn examine(text: &str, is_name: IsName<'_>) -> Vec<InputLine> {
 
 /// Whether a line may have a secret in it. A command that has one is run, but not kept.
 pub(crate) fn may_have_secret(line: &str) -> bool {
-    commands::has_link(line) || secrets::has_login(line) || secrets::recovery_words_in(line).is_some()
+    cli::has_link(line) || secrets::has_login(line) || secrets::recovery_words_in(line).is_some()
 }
 
 /// Whether a line is a command that goes on to ask for a password.

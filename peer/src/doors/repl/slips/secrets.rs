@@ -4,9 +4,9 @@
 //! which they are drawn. That list has many common words ("you", "will", "love", "this"), but words that were drawn by chance are
 //! seldom the everyday ones that make a sentence.
 
-use commands::bare;
+use cli::bare;
 use node::account::recovery;
-use node::code::invite_words::{CodeError, SpokenCode};
+use node::invitations::invite_words::{CodeError, SpokenCode};
 
 use super::Slip;
 use super::everyday_words::is_everyday;
@@ -31,7 +31,7 @@ struct Word {
 
 /// The secret in a line without a slash.
 pub(crate) fn in_chat(line: &str) -> Option<Slip> {
-    if commands::has_link(line) {
+    if cli::has_link(line) {
         return Some(Slip::secret("this is an invitation link", "\0/join LINK enters its album"));
     }
     if has_login(line) {

@@ -101,7 +101,7 @@ fn recovery_words_are_found_in_every_form() {
             shortened.join(" "),
             format!("here are my words: {}. Is that right?", words.join(" ")),
             format!("/say {}", words.join(" ")),
-            format!("{}\n\n{}", commands::RECOVERY_WORDS_HEADING, shown.join("\n")),
+            format!("{}\n\n{}", cli::RECOVERY_WORDS_HEADING, shown.join("\n")),
             numbered[6..8].join(" "),
         ];
         forms.extend(shown);

@@ -113,7 +113,7 @@ fn a_film_that_comes_again_with_its_place_is_the_same_film() {
 
     // The sample ends with a box of this length in `moov/udta`, which is where Android's cameras write the place.
     let place = b"\xa9xyz\0\x17\x15\xc7+41.89000+012.4900+021/";
-    let sample = include_bytes!("../../../../../crates/codec/tests/media/h264-rotated.mp4");
+    let sample = include_bytes!("../../../../../crates/media/codec/tests/media/h264-rotated.mp4");
     let beginning = &sample[..sample.len() - place.len()];
     let film = |kind: &[u8], content: &[u8], name: &str| {
         [beginning, kind, content, &make_box(b"free", name.as_bytes())].concat()

@@ -1,4 +1,4 @@
-//! `connect`: phones' apps, sync clients and file managers by WebDAV. The protocol's own rules are tested in `crates/dav`.
+//! `connect`: phones' apps, sync clients and file managers by WebDAV. The protocol's own rules are tested in `crates/features/phones/dav`.
 
 mod again;
 mod apps;

@@ -1,6 +1,6 @@
 //! What arrives by itself is not what `undo` takes back.
 
-use commands::api::Appeared;
+use cli::api::Appeared;
 
 use super::{Phone, camera};
 use crate::world::{World, bmp};

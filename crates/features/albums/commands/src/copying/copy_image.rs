@@ -1,0 +1,68 @@
+//! `copy-image`: puts images into another album too.
+//!
+//! Effects of `copy-image`: adds a file.
+
+use super::transfer::{Transfer, WhoseComments};
+use super::{CopiedImages, ImagesAndAlbum};
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::ImageChoice;
+
+/// Copy images to another album
+///
+/// The copies keep their authors, names, captions, tags, dates and rotation. They also keep the ratings of people who are
+/// members of both albums, and your own comments. Other people's comments stay in their album, unless `--comments all` copies
+/// them as quotations.
+///
+/// If others see the other album, the comments of a private album stay behind, and the setting strip_gps removes the location
+/// from the copies.
+///
+/// The copies use no additional disk space. If an original is not on this computer, it is downloaded first. To revert the
+/// copy, use /undo in the other album.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype copy-image --min-rating 4 --to best
+  /copyImage sunset.jpg moon.jpg --to Summer in Rome")]
+pub struct Arguments {
+    #[command(flatten)]
+    pub images: ImagesAndAlbum,
+}
+
+impl Typed for Arguments {
+    arguments_are!([Many(Image)].with_destination(Thing::Album));
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let (which, to, comments) = self.images.into_parts("\0/copyImage sunset.jpg --to best")?;
+        Ok(DoorTask::Ask(CopyImage { album: context.album(), which, to, comments }.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct CopyImage {
+    pub album: Option<String>,
+    pub which: ImageChoice,
+    pub to: String,
+    pub comments: Option<WhoseComments>,
+}
+
+impl Command for CopyImage {
+    const NAME: &str = "copy-image";
+    const ACCESS: Access = Access::PairedTemporarily;
+    const REVEALS: Reveals<Self> =
+        Reveals::CutParts(|request, node| Transfer::of_copy(request.clone()).uncovered(node));
+    selects_by!(which.select);
+    completes_names_in!(which.names);
+
+    type Reply = CopiedImages;
+
+    fn changes(&self) -> bool {
+        true
+    }
+
+    fn album(&self) -> Option<&str> {
+        Some(&self.to)
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        super::copy(node, Transfer::of_copy(self), progress_sender).await
+    }
+}

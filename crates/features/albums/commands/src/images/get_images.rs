@@ -1,0 +1,266 @@
+//! `get-images`: lists the images of an album with their ratings.
+//!
+//! Effects of `get-images`: none.
+
+use commands_core::changes::moment::{Moment, read_album_at};
+use commands_core::common::recoverable::Recoverable;
+use commands_core::prelude::*;
+use commands_core::selection::all_albums::{ALL_ALBUMS, AllAlbumsFlag, Meant, Shelf, Shelved};
+use commands_core::selection::entries::{
+    ListPart, day_text, heads, hold_note, rating_text, remarks, remarks_with,
+};
+use commands_core::selection::select::{SelectFlags, SelectedImages, Sort, StackFlags, stack_remark};
+
+/// List the images with their date and average rating
+///
+/// The oldest images come first. Images that have the same name are shown as NAME~1a2b3c. You can type that, or
+/// NAME~MEMBER for the one that this member added.
+///
+/// The prompt shows one page at a time, and /more shows the next page. In a terminal, a photo shares one line with its RAW
+/// file, its Live Photo video and its versions.
+///
+/// --sort lists the best rating or the largest file first, names and members from A to Z, and dates from oldest to newest.
+/// Images without a rating or without a date come last, even with --reverse. A list that is sorted by time shows the time of day.
+///
+/// The pattern of --name must match the whole name. In a pattern, * stands for any characters, ? for one character, and
+/// [ab] for one of the characters in the brackets.
+#[allow(rustdoc::broken_intra_doc_links, reason = "the help is plain text")]
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype get-images --album trip
+  calotype get-images --sort rating --min-rating 4 --limit 20
+  calotype get-images --all-albums --taken 2024
+  /getImages --taken 2024-07..2024-08 --tag beach
+  /getImages --by bob --name 'IMG*' --since 2026-01-01")]
+pub struct GetImages {
+    #[arg(skip)]
+    pub album: Option<String>,
+    #[command(flatten)]
+    #[serde(skip)]
+    pub all: AllAlbumsFlag,
+    #[command(flatten)]
+    pub select: SelectFlags,
+    /// Show the album as it was at a change's ID or a time, or as a member has it (see /diff)
+    #[arg(long, value_name = "MOMENT")]
+    pub at: Option<Moment>,
+    /// The request has what these mean in `select`.
+    #[command(flatten)]
+    #[serde(skip)]
+    pub stacks: StackFlags,
+}
+
+impl Typed for GetImages {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.album = self.all.label(context);
+        Ok(DoorTask::Ask(self.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, serde::Deserialize)]
+pub struct Images<Entry = ImageEntry> {
+    pub album: String,
+    /// Oldest first, or as asked.
+    pub images: Vec<Entry>,
+    /// Number of images that match the flags.
+    pub total: u64,
+    /// How many matching images were left out before the first one here.
+    pub offset: u64,
+    pub in_album: u64,
+    /// If stacks count as one: the number of images that the album then has.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub stacked: Option<u64>,
+    /// What the images are sorted by, if that was asked for.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub sort: Option<Sort>,
+    /// Number of images on hold: their authors had no right to add them.
+    pub held: u64,
+    /// The originals that no member has, but a backup, an export or another computer's vault.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub recoverable: Vec<Recoverable>,
+}
+
+impl Images {
+    pub fn of(node: &Snapshot, album: &Album, mut selected: SelectedImages, select: &SelectFlags) -> Self {
+        let hidden = select.hidden_twins(album);
+        let count_stacked = || {
+            let stacks = node::stacks::current(node, album);
+            let twin_count = hidden.views().filter(|view| !stacks.is_beneath(&view.image.hash)).count();
+            album.image_count() - stacks.entries_beneath() - twin_count
+        };
+        Images {
+            album: album.name().to_owned(),
+            images: selected.take_entries(node, album),
+            total: selected.total,
+            offset: selected.offset,
+            in_album: (album.image_count() - hidden.count()) as u64,
+            stacked: select.stacks.then(|| count_stacked() as u64),
+            sort: select.sort,
+            held: album.held_images(),
+            recoverable: Vec::new(),
+        }
+    }
+
+    /// The list of what [`SelectFlags::find_across`] has found.
+    pub fn across(shelf: &Shelf<'_>, (page, total): (Vec<Shelved>, u64), select: &SelectFlags) -> Self {
+        Images {
+            album: shelf.name(),
+            images: shelf.entries(page),
+            total,
+            offset: select.offset as u64,
+            in_album: shelf.file_count() as u64,
+            stacked: select.stacks.then(|| shelf.tops().len() as u64),
+            sort: select.sort,
+            held: shelf.albums.iter().map(|album| album.held_images()).sum(),
+            recoverable: Vec::new(),
+        }
+    }
+
+    /// The same list, with other entries.
+    pub fn map<Entry>(self, make_entry: impl FnMut(ImageEntry) -> Entry) -> Images<Entry> {
+        let Images { album, images, total, offset, in_album, stacked, sort, held, recoverable } = self;
+        let images = images.into_iter().map(make_entry).collect();
+        Images { album, images, total, offset, in_album, stacked, sort, held, recoverable }
+    }
+}
+
+impl Command for GetImages {
+    const NAME: &str = "get-images";
+    const ACCESS: Access = Access::PairedTemporarily;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+    needs_one_album!(ReadsFacts);
+
+    selects_by!(select);
+
+    type Reply = Images;
+
+    fn lay_out(&mut self, layout: Layout) {
+        self.select.lay_out(self.stacks, layout);
+    }
+
+    fn next_page(&self, page: &Images) -> Option<Self> {
+        let select = self.select.next_page(page.images.len(), page.total)?;
+        let album = self.album.clone();
+        Some(Self { album, select, at: self.at.clone(), ..*self })
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let Self { album, select, at, .. } = self;
+        if at.is_some() {
+            refuse_for_the_past(album.as_deref(), &select)?;
+            let read_images = move |node: &Snapshot, album: &Album| {
+                Ok(Images::of(node, album, select.find(node, album)?, &select))
+            };
+            return read_album_at(node, album, at, read_images).await;
+        }
+
+        let read_images = move |shelf: &Shelf<'_>| {
+            let list = match shelf.single() {
+                Some(album) => Images::of(shelf.node, album, select.find(shelf.node, album)?, &select),
+                None => Images::across(shelf, select.find_across(shelf, None)?, &select),
+            };
+
+            let recoverable = Recoverable::among(shelf.node, &list.images);
+            Ok(Images { recoverable, ..list })
+        };
+        Meant::by(node, album).await?.read(node, read_images).await
+    }
+}
+
+/// Each album has a past of its own, and the indices of words and places know only the present.
+pub(super) fn refuse_for_the_past(album: Option<&str>, select: &SelectFlags) -> Result<()> {
+    let flag = match album {
+        Some(ALL_ALBUMS) => "--all-albums",
+        _ if select.matching.is_some() => "--match",
+        _ if select.place.is_some() => "--place",
+        _ => return Ok(()),
+    };
+    Err(Failure::new(Code::Usage, format!("--at cannot be combined with {flag}"), "leave one of them out"))
+}
+
+impl Show for Images {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        let recoverable = &self.recoverable;
+        let Self { offset, total, .. } = *self;
+        let (in_album, is_stacked) = (self.stacked.unwrap_or(self.in_album), self.stacked.is_some());
+        let shown_count = self.images.len() as u64;
+        let part = ListPart { album: &self.album, shown_count, offset, total, in_album };
+        let (note, next) = part.note_and_next();
+        let hides_files = is_stacked && self.images.iter().any(|image| stack_remark(image).is_some());
+        let next =
+            next.or_else(|| hides_files.then(|| "\0/getImages --no-stacks lists every file".to_owned()));
+
+        let images = self.images.iter().map(|image| (image, None));
+        let remarks_of =
+            |image: &ImageEntry| remarks_with(image, || Recoverable::remark(recoverable, &image.hash));
+        Page {
+            out: table_with_remarks(None, images, &remarks_of, is_stacked, self.sort, paint, columns),
+            notes: note + &hold_note(self.held) + &Recoverable::notes(recoverable),
+            next,
+        }
+    }
+}
+
+/// A table of images with their ratings, and perhaps a further column before the remarks. `is_stacked`: what lies beneath a top has
+/// no line of its own.
+pub fn image_table_with<'a>(
+    further_head: Option<&str>,
+    images: impl Iterator<Item = (&'a ImageEntry, Option<String>)>,
+    is_stacked: bool,
+    sort: Option<Sort>,
+    paint: Paint,
+    columns: Option<usize>,
+) -> String {
+    table_with_remarks(further_head, images, &remarks, is_stacked, sort, paint, columns)
+}
+
+/// The day on which an image was taken. In a list that is sorted by a time, it is that time to the second.
+fn time_text(image: &ImageEntry, sort: Option<Sort>) -> String {
+    match (sort, &image.taken) {
+        (Some(Sort::Date), _) => {
+            format!("{} {}", terminal::time::date(&image.added), terminal::time::time_of_day(&image.added))
+        }
+        (Some(Sort::Taken), Some(taken)) => {
+            shorten(&taken.replacen('T', " ", 1), "YYYY-MM-DD HH:MM:SS".len())
+        }
+        (_, taken) => day_text(taken.as_deref()).to_owned(),
+    }
+}
+
+fn table_with_remarks<'a>(
+    further_head: Option<&str>,
+    images: impl Iterator<Item = (&'a ImageEntry, Option<String>)>,
+    remarks_of: &dyn Fn(&ImageEntry) -> String,
+    is_stacked: bool,
+    sort: Option<Sort>,
+    paint: Paint,
+    columns: Option<usize>,
+) -> String {
+    let row = |(image, further): (&ImageEntry, Option<String>)| {
+        let caption = image.caption.iter().flatten().map(|caption| format!("\"{}\"", shorten(caption, 40)));
+        let beneath = stack_remark(image).filter(|_| is_stacked);
+        let remarks: Vec<String> = beneath
+            .into_iter()
+            .chain(caption)
+            .chain(Some(remarks_of(image)).filter(|it| !it.is_empty()))
+            .collect();
+        let mut cells = vec![
+            left(shorten(&image.name, IMAGE_NAME_COLUMNS)),
+            left(rating_text(&image.rating)).paint(|t| paint.good(t)),
+            right(human::bytes(image.size)),
+            left(shorten(&image.author, USER_NAME_COLUMNS)).paint(|t| paint.dim(t)),
+            left(time_text(image, sort)),
+        ];
+        cells.extend(further.map(left));
+        cells.push(left(remarks.join(", ")).paint(|t| paint.dim(t)));
+        cells
+    };
+    let mut rows: Vec<_> = images.map(row).collect();
+    // Scripts that read the lines through a pipe take each for an image.
+    if !rows.is_empty() && columns.is_some() {
+        let time_head = if sort == Some(Sort::Date) { "added" } else { "taken" };
+        let usual_heads = [left("name"), left("stars"), right("size"), left("by"), left(time_head)];
+        rows.insert(0, heads(paint, usual_heads.into_iter().chain(further_head.map(left))));
+    }
+    lay_out_rows("", &rows)
+}

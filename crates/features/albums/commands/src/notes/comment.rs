@@ -1,0 +1,60 @@
+//! `comment`: says something about an image.
+//!
+//! Effects of `comment`: none.
+
+use crdt::note::Field;
+
+use super::writing::{NotedImages, checked_words, images_and_text, write_notes};
+use commands_core::prelude::*;
+use commands_core::selection::select::SelectFlags;
+
+/// Add a comment to an image
+///
+/// Every member can comment, including viewers. A comment can have up to 2,000 bytes, and stays with its image. /comments
+/// NAME shows the comments on an image.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(override_usage = "calotype comment [OPTIONS] <NAME> <TEXT>...")]
+#[command(after_help = "Example:
+  calotype comment sunset.jpg \"Who took this?\"
+  /comment sunset.jpg That's my favourite")]
+pub struct Comment {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Name of an image, or a pattern; then the comment
+    #[arg(id = "words", value_names = ["NAME", "TEXT"], num_args = 1.., required = true)]
+    pub words: Vec<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
+}
+
+impl Typed for Comment {
+    arguments_are!([One(Image), One(Text)]);
+    asks_in_album!();
+}
+
+impl Command for Comment {
+    const NAME: &str = "comment";
+    const ACCESS: Access = Access::PairedTemporarily;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    selects_by!(select, harmless);
+    needs_one_album!(Edits);
+    changes_album!();
+
+    type Reply = NotedImages;
+
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::before_text(&self.album, &mut self.words))
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let Self { album, words, select } = self;
+        write_notes(node, album, Field::Comment, move |node, album, plan| {
+            let example = "\0/comment sunset.jpg What a sky";
+            let (views, text) = images_and_text(node, album, words, select, example)?;
+            let comment = checked_words("comment", &text)?;
+            views.iter().for_each(|view| plan.write(view, "", Some(comment.clone())));
+            Ok(())
+        })
+        .await
+    }
+}

@@ -1,0 +1,50 @@
+//! `forget-person`: takes a person off all photos.
+//!
+//! Effects of `forget-person`: none.
+
+use crdt::note::Field;
+
+use crate::notes::writing::{NotedImages, write_notes};
+use commands_core::prelude::*;
+use commands_core::selection::person::person_named;
+
+/// Remove a person's name from all photos
+///
+/// The face boxes and tags with that name are removed too. The name is no longer suggested, or imported from files. The
+/// photos stay in the album.
+///
+/// The name remains in the album's history, which members can read, and inside any files that already contained it when
+/// they were added.
+#[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype forget-person \"Aunt May\"
+  /forgetPerson Postman")]
+pub struct ForgetPerson {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// The name of the person
+    #[arg(value_name = "PERSON")]
+    pub person: String,
+}
+
+impl Typed for ForgetPerson {
+    arguments_are!([One(Person)].deleting());
+    asks_in_album!();
+}
+
+impl Command for ForgetPerson {
+    const NAME: &str = "forget-person";
+    const ACCESS: Access = Access::PairedTemporarily;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
+
+    type Reply = NotedImages;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        write_notes(node, self.album, Field::Listed, move |_, album, plan| {
+            plan.add(album, person_named(album, &self.person)?.forget(album, clock_ms()));
+            Ok(())
+        })
+        .await
+    }
+}

@@ -1,0 +1,333 @@
+//! `guest-link`: makes a link by which people without calotype look at one album in their browser.
+//!
+//! Effects of `guest-link`: adds a right.
+
+use std::net::IpAddr;
+
+use crate::tv::AlbumToShow;
+use commands_core::arguments::when;
+use commands_core::entrances::announcements::{Announcement, Extent, Terms};
+use commands_core::entrances::guest_keeper::change_guest;
+use commands_core::entrances::{
+    Guest, Holder, PortKind, Record, THIS_MACHINE, change_record, lan_address, new_secret, time_text,
+    unserved_note,
+};
+use commands_core::outsiders::left_out::LeftOut;
+use commands_core::outsiders::{Grant, Outside, Withheld};
+use commands_core::prelude::*;
+
+/// Number of guest links that are open at once.
+const GUEST_LINKS_MAX: usize = 100;
+/// The longest time that a link may last: a year.
+const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
+/// How many bytes the guests of a link may send, unless its maker says otherwise.
+pub const GUEST_BYTES_DEFAULT: u64 = 10_000_000_000;
+/// How many comments and hearts they may give. Each stays in the album's history for ever.
+pub const GUEST_COMMENTS_MAX: u32 = 10_000;
+
+/// Create a link at which guests can view the album in a browser
+///
+/// Guests install nothing and need no account. They see the photos with their names, dates, captions and average
+/// ratings. They do not see tags, locations, members or the members' comments.
+///
+/// The link works while calotype is running on this computer. It works in the local network, or from anywhere if you have
+/// set up /guestProxy. You need the role contributor, and the link ends if you lose that role. All members can see that the
+/// link exists.
+#[derive(Debug, Args)]
+#[command(after_help = "Example:
+  calotype guest-link --label grandma --for 30d
+  /guestLink --add --originals")]
+pub struct Arguments {
+    /// How long the link works, up to one year
+    #[arg(long = "for", value_name = "TIME", default_value = "7d", value_parser = when::parse_duration)]
+    pub lasts: Duration,
+    /// Let guests add photos and videos, which members see under the link's label
+    #[arg(long)]
+    pub add: bool,
+    /// How much guests may upload in total (default: 10GB)
+    #[arg(long, value_name = "SIZE", requires = "add", value_parser = parse_size)]
+    pub up_to: Option<u64>,
+    /// Let guests download originals, which are not cropped and may reveal where they were taken
+    #[arg(long)]
+    pub originals: bool,
+    /// Show guests the tags and the names of the people in the photos, and keep names and keywords in the originals
+    #[arg(long)]
+    pub names: bool,
+    /// Let guests comment and give hearts, under a name that they type
+    #[arg(long, alias = "comments")]
+    pub comment: bool,
+    /// Who the link is for
+    #[arg(long, value_name = "TEXT")]
+    pub label: Option<String>,
+}
+
+pub fn parse_size(text: &str) -> Result<u64, String> {
+    let size =
+        storage_commands::storage::parse_limit(&text.to_lowercase()).map_err(|why| format!("it {why}"))?;
+    size.ok_or_else(|| "write a size such as 2GB".to_owned())
+}
+
+impl Typed for Arguments {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let request = MakeGuestLink {
+            album: context.album(),
+            seconds: self.lasts.as_secs(),
+            bytes: self.add.then_some(self.up_to.unwrap_or(GUEST_BYTES_DEFAULT)),
+            originals: self.originals,
+            comment: self.comment,
+            names: self.names,
+            chosen: None,
+            label: self.label,
+            no_lan: !context.settings.lan.value,
+        };
+        Ok(DoorTask::Ask(request.into()))
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct MakeGuestLink {
+    pub album: Option<String>,
+    pub seconds: u64,
+    /// How much guests may send; `None`: they may not add.
+    pub bytes: Option<u64>,
+    pub originals: bool,
+    pub comment: bool,
+    pub names: bool,
+    /// The photos that were picked in the gallery. `None`: the whole album.
+    pub chosen: Option<commands_core::outsiders::chosen::ChosenPhotos>,
+    pub label: Option<String>,
+    /// Whether the settings of who asks keep out of the local network. Those of the node count too.
+    pub no_lan: bool,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct GuestLinkEntry {
+    pub id: String,
+    pub url: String,
+    pub album: String,
+    pub album_id: String,
+    pub label: Option<String>,
+    pub may_add: bool,
+    /// How many more bytes its guests may send.
+    pub bytes_left: Option<u64>,
+    pub may_download: bool,
+    pub may_comment: bool,
+    /// Whether its guests see who is named in the photos.
+    pub sees_names: bool,
+    /// How many photos were chosen for it, if it is not for the whole album.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chosen: Option<u64>,
+    /// From where it works: `lan`, `proxy`, or only on this `machine`.
+    pub reach: String,
+    /// Whether the gallery listens for it now.
+    pub served: bool,
+    /// Whether this machine cannot convert films for its guests.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub lacks_ffmpeg: bool,
+    pub made: String,
+    pub until: String,
+    /// The photos of the album that guests do not get. Only the reply of `guest-link` has them.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub withheld: Vec<LeftOut>,
+}
+
+impl GuestLinkEntry {
+    pub(super) fn new(record: &Record, guest: &Guest, album: String, served: bool) -> Self {
+        let reach = match (guest.entrance().is_in_lan(), &record.proxy) {
+            (true, _) => "lan",
+            (false, Some(_)) => "proxy",
+            (false, None) => "machine",
+        };
+        GuestLinkEntry {
+            id: guest.id.clone(),
+            url: format!("{}/guest/{}/", record.public_url(guest.entrance()), guest.token),
+            album,
+            album_id: guest.album.clone(),
+            label: guest.label.clone(),
+            may_add: guest.bytes_left.is_some(),
+            bytes_left: guest.bytes_left,
+            may_download: guest.may_download,
+            may_comment: guest.comments_left.is_some(),
+            sees_names: guest.sees_names,
+            chosen: guest.chosen.as_ref().map(commands_core::outsiders::chosen::ChosenPhotos::count),
+            reach: reach.to_owned(),
+            served,
+            lacks_ffmpeg: !video::is_installed(),
+            made: rfc3339(guest.made),
+            until: rfc3339(guest.until),
+            withheld: Vec::new(),
+        }
+    }
+
+    /// One line for each reason why photos are withheld.
+    fn withheld_lines(&self) -> String {
+        let line = |(why, names): (&str, Vec<String>)| {
+            format!("{}: {}\n", human::list_names(&names, 5), clean_advice(why))
+        };
+        names_by_reason(&self.withheld).into_iter().map(line).collect()
+    }
+
+    /// What its guests may do, such as `look and download originals`.
+    pub(super) fn rights_text(&self) -> String {
+        let add = self.bytes_left.map(|bytes| format!("add {}", human::bytes(bytes)));
+        let look = self
+            .chosen
+            .map(|count| format!("look at {}", human::count(count, "chosen photo", "chosen photos")));
+        let rights = [
+            Some(look.as_deref().unwrap_or("look")),
+            self.may_comment.then_some("comment"),
+            self.may_download.then_some("download originals"),
+            add.as_deref(),
+        ];
+        let mut rights: Vec<&str> = rights.into_iter().flatten().collect();
+        let last = rights.pop().unwrap_or_default();
+        if rights.is_empty() { last.to_owned() } else { format!("{} and {last}", rights.join(", ")) }
+    }
+}
+
+pub fn names_by_reason(photos: &[LeftOut]) -> BTreeMap<&str, Vec<String>> {
+    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for LeftOut { name, why } in photos {
+        names.entry(why).or_default().push(name.clone());
+    }
+    names
+}
+
+impl Command for MakeGuestLink {
+    const NAME: &str = "make-guest-link";
+    const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> =
+        Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
+
+    type Reply = GuestLinkEntry;
+
+    fn given_originals(&self) -> Option<GivenOriginals> {
+        self.originals.then(|| GivenOriginals::ByNewLink(self.album.clone()))
+    }
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let MakeGuestLink { album, seconds, bytes, originals, names, chosen, comment, label, no_lan } = self;
+        if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {
+            let why = "a guest link lasts a second at least, and a year at most";
+            return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d"));
+        }
+        let label = commands_core::entrances::checked_label(label)?;
+        let AlbumToShow { id: album, name, user: maker } = AlbumToShow::resolve(node, album).await?;
+        let lan = node.with(|node| node.lan_address).await?;
+        let (folder, guest, mut entry) = change_record(node, move |folder, record| {
+            let now = clock_ms();
+            if record.guests.iter().filter(|guest| guest.is_live(now)).count() >= GUEST_LINKS_MAX {
+                let why = format!("{GUEST_LINKS_MAX} guest links are open, which is the most");
+                return Err(Failure::new(Code::TooLarge, why, "end one with \0/guestLinks --end ID"));
+            }
+            let address = match &record.proxy {
+                Some(proxy) => (THIS_MACHINE, proxy.port).into(),
+                None => {
+                    let ip: IpAddr = lan_address(lan.filter(|_| !no_lan)).unwrap_or(THIS_MACHINE);
+                    folder.open_port(record, PortKind::Guests, (ip, 0), Holder::Other)?.entrance.address
+                }
+            };
+            let guest = Guest {
+                id: Record::new_id(),
+                token: new_secret(),
+                address,
+                album,
+                maker,
+                label,
+                may_download: originals,
+                sees_names: names,
+                chosen,
+                bytes_left: bytes,
+                comments_left: comment.then_some(GUEST_COMMENTS_MAX),
+                made: now,
+                until: now + seconds * 1000,
+                announced_in: None,
+            };
+            let entry = GuestLinkEntry::new(record, &guest, name, false);
+            record.guests.push(guest.clone());
+            Ok((folder.clone(), guest, entry))
+        })
+        .await?;
+
+        let withheld = withheld_from(node, &guest).await?;
+        let address = guest.address;
+        announce(node, guest).await?;
+        entry.served = blocking(move || folder.wait_until_served(address)).await;
+        Ok(GuestLinkEntry { withheld, ..entry })
+    }
+}
+
+async fn withheld_from(node: &Handle, guest: &Guest) -> Result<Vec<LeftOut>> {
+    let label = guest.album.clone();
+    let grant = Grant { chosen: guest.chosen.clone(), ..Grant::default() };
+
+    let find = move |node: &Snapshot| {
+        let Ok(album) = node.album(Some(&label)) else { return Vec::new() };
+        let stacks = node::stacks::current(node, album);
+        let outside = Outside::of(node, album, grant);
+
+        let mut withheld = Vec::new();
+        for entry in album.entry_refs().filter(|entry| !stacks.is_beneath(&entry.file())) {
+            if let Some(why) = outside.withholds(&entry.file()).filter(|why| *why != Withheld::NotChosen)
+                && let Some(view) = entry.view()
+            {
+                withheld.push(why.left_out(view.name));
+            }
+        }
+        withheld
+    };
+    node.read_snapshot(find).await
+}
+
+/// Tells the members of a new link. If that fails, the link ends.
+async fn announce(node: &Handle, guest: Guest) -> Result<()> {
+    let Guest { id, album, made, until, chosen, .. } = guest;
+    let extent = if chosen.is_some() { Extent::ChosenPhotos } else { Extent::WholeAlbum };
+    let terms = Terms::Guests { until, extent };
+    let announcement = Announcement { album: album.clone(), id: id.clone(), made, terms };
+
+    match announcement.write(node).await {
+        Ok(()) => change_guest(node, id, move |guest| guest.announced_in = Some(album)).await,
+        Err(failure) => change_guest(node, id, |guest| guest.end(clock_ms())).await.and(Err(failure)),
+    }
+}
+
+impl Show for GuestLinkEntry {
+    /// The address is alone on stdout, so that it can be passed on to another program.
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let (album, until) = (shorten(&self.album, IMAGE_NAME_COLUMNS), time_text(&self.until));
+        let mut notes =
+            format!("whoever has this link to {album} may {}, until {until}\n", self.rights_text());
+        if self.sees_names {
+            notes += "they see who is named in the photos, and the tags\n";
+        }
+        notes += match self.reach.as_str() {
+            "lan" => "it works in this network; browsers will warn that they do not know the certificate\n",
+            "machine" => {
+                "it works on this computer only: there is no local network, or access to it is turned off\n"
+            }
+            _ => "",
+        };
+        if self.lacks_ffmpeg {
+            notes += match self.may_download {
+                true => {
+                    "ffmpeg is not installed here, so guests can play only videos that their browser knows\n"
+                }
+                false => {
+                    "ffmpeg is not installed here, so guests can play only MP4 and MOV videos in H.264\n"
+                }
+            };
+        }
+        if !self.served {
+            notes += &unserved_note("the link");
+        }
+        notes += &self.withheld_lines();
+
+        let next = format!("\0/guestLinks --end {} ends it", shorten(&self.id, USER_NAME_COLUMNS));
+        Page {
+            out: format!("{}\n", shorten(&self.url, commands_core::entrances::URL_COLUMNS)),
+            notes,
+            next: Some(next),
+        }
+    }
+}

@@ -1,0 +1,155 @@
+//! `published --view`: tells what the visitors of a link get, and what is withheld from them. It reads the album as an update
+//! does, and asks no web space.
+//!
+//! Effects of `ViewLink`: none.
+
+use std::sync::Arc;
+
+use crate::link::LinkFiles;
+use crate::wanted::{Outgoing, about};
+use commands_core::outsiders::left_out::undecoded_kind;
+use commands_core::outsiders::{OutgoingPhoto, Withheld};
+use commands_core::prelude::*;
+
+/// Digits of a photo's hash that stand for it in the page.
+const ID_DIGITS: usize = 16;
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ViewLink {
+    /// Needed only without `id`.
+    pub album: Option<String>,
+    /// A published link of this computer. `None` stands for a link to the whole album, without originals and names.
+    pub id: Option<String>,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct VisitorView {
+    pub album: String,
+    pub description: Option<String>,
+    /// Whether visitors may download originals.
+    pub originals: bool,
+    /// The newest first.
+    pub photos: Vec<VisitorPhoto>,
+    /// What the link chooses, but its visitors do not get.
+    pub withheld: Vec<WithheldPhoto>,
+    /// Why the link's selection no longer chooses anything.
+    pub problem: Option<Failure>,
+}
+
+/// All that visitors learn of a photo or film, with the hashes of the files from which theirs are made.
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct VisitorPhoto {
+    pub id: String,
+    pub name: String,
+    /// `photo` or `film`.
+    pub kind: String,
+    pub media: String,
+    pub width: u32,
+    pub height: u32,
+    pub turn: u16,
+    pub taken: Option<String>,
+    pub caption: Option<String>,
+    pub people: Vec<String>,
+    pub picture: String,
+    pub film: Option<String>,
+    /// The size of the file of `picture`, if it may be downloaded.
+    pub original_bytes: Option<u64>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct WithheldPhoto {
+    pub name: String,
+    pub hash: String,
+    pub why: Withheld,
+}
+
+impl Command for ViewLink {
+    const NAME: &str = "view-link";
+    const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+
+    type Reply = VisitorView;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let link = match &self.id {
+            Some(id) => Some(Arc::new(LinkFiles::find_live(node, id).await?.1)),
+            None => None,
+        };
+        let label = link.as_ref().map(|link| link.album.clone()).or(self.album);
+        let album = node.with(move |node| node.album_id(label.as_deref())).await??;
+
+        let mut photos = Vec::new();
+        let take = |photo: OutgoingPhoto| photos.extend(VisitorPhoto::of(&photo));
+        let Outgoing { heading, withheld, problem } =
+            Outgoing::read(node, album, link.as_ref(), progress_sender, take).await?;
+
+        Ok(VisitorView {
+            album: heading.album,
+            description: heading.description,
+            originals: heading.originals,
+            photos,
+            withheld,
+            problem,
+        })
+    }
+}
+
+impl VisitorPhoto {
+    /// `None` for a file of which no picture can be made, as a link leaves that out too.
+    fn of(photo: &OutgoingPhoto) -> Option<Self> {
+        let image = &photo.view.image;
+        if undecoded_kind(&photo.view).is_some() && image.preview.is_none() && !photo.is_film() {
+            return None;
+        }
+
+        let about = about(photo, photo.file().hex()[..ID_DIGITS].to_owned());
+        Some(VisitorPhoto {
+            id: about.id,
+            name: about.name,
+            kind: about.kind.to_owned(),
+            media: about.media,
+            width: about.width,
+            height: about.height,
+            turn: about.turn,
+            taken: about.taken,
+            caption: about.caption,
+            people: about.people,
+            picture: image.hash.hex(),
+            film: photo.film.as_ref().map(|film| film.image.hash.hex()),
+            original_bytes: photo.original().map(|_| image.size),
+        })
+    }
+
+    fn line(&self) -> String {
+        let mut parts = vec![shorten(&self.name, IMAGE_NAME_COLUMNS)];
+        parts.extend(self.taken.iter().map(|taken| shorten(&taken.replace('T', " "), USER_NAME_COLUMNS)));
+        if self.kind != "film" && self.film.is_some() {
+            parts.push("with its video".to_owned());
+        }
+        if !self.people.is_empty() {
+            parts.push(human::list_names(&self.people, 5));
+        }
+        let caption = self.caption.as_ref().map(|caption| caption.replace(['\n', '\t'], " "));
+        parts.extend(caption.map(|caption| format!("\"{}\"", shorten(&caption, REASON_COLUMNS))));
+
+        parts.join("  ") + "\n"
+    }
+}
+
+impl Show for VisitorView {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let count = human::count(self.photos.len() as u64, "image", "images");
+        let originals = if self.originals { "with their originals" } else { "without their originals" };
+        let mut notes =
+            format!("visitors get {count} of {}, {originals}\n", shorten(&self.album, IMAGE_NAME_COLUMNS));
+
+        for photo in &self.withheld {
+            notes += &format!("{}: {}\n", shorten(&photo.name, IMAGE_NAME_COLUMNS), photo.why.text());
+        }
+        if let Some(problem) = &self.problem {
+            notes += &format!("{}\n", shorten(&problem.message, REASON_COLUMNS));
+        }
+        Page { out: self.photos.iter().map(VisitorPhoto::line).collect(), notes, next: None }
+    }
+}

@@ -1,0 +1,243 @@
+//! What the copy that stays gets from those that go. Nothing that it has is replaced, but the user's stars by more of them and the
+//! camera's date and place by mended ones. What finds no place becomes a comment. Turns stay behind, since a copy may be turned already.
+
+use crdt::note::{self, Field, Note};
+use crdt::{Draft, ImageView};
+use engine::stranded::CopyLine;
+use node::find::duplicates::area_in_copy;
+use node::find::index::{self, Kind};
+use node::find::places::places_at;
+use node::stacks::PhotoPeople;
+
+use albums_commands::copying::words::{as_own, fitting};
+use commands_core::outsiders::{WAITING_TAG, waiting_tags};
+use commands_core::prelude::*;
+
+/// A kind of thing that a copy got.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum Gain {
+    Stars,
+    Caption,
+    Date,
+    Place,
+    Tags,
+    People,
+    Comments,
+    /// It stands for the album now.
+    Cover,
+}
+
+impl Gain {
+    pub(super) fn word(self) -> &'static str {
+        match self {
+            Self::Stars => "your stars",
+            Self::Caption => "a caption",
+            Self::Date => "a date",
+            Self::Place => "a place",
+            Self::Tags => "tags",
+            Self::People => "people",
+            Self::Comments => "comments",
+            Self::Cover => "the place of the cover",
+        }
+    }
+}
+
+/// For some files, sentences that say where and with which camera they were taken.
+pub(super) struct Origins(BTreeMap<BlobHash, Vec<String>>);
+
+impl Origins {
+    pub(super) async fn read(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Result<Self> {
+        index::update_files(node, album, Kind::Camera, files.clone()).await?;
+        let index = index::of(node);
+        let rows = blocking(move || index.cameras.get(&files)).await;
+        let rows: Vec<_> =
+            rows.into_iter().flatten().filter_map(|row| Some((row.file, row.value?))).collect();
+        let places = places_at(node, rows.iter().map(|(_, facts)| facts.position).collect()).await;
+        let sentences = rows.into_iter().zip(places).map(|((file, facts), place)| {
+            // Only the town, since comments are exported even with `--strip-gps`.
+            let place = place.map(|place| format!("A copy was taken in {place}"));
+            let camera = facts.camera.map(|camera| format!("A copy was taken with: {camera}"));
+            (file, place.into_iter().chain(camera).collect())
+        });
+        Ok(Self(sentences.collect()))
+    }
+
+    fn of(&self, file: &BlobHash) -> &[String] {
+        self.0.get(file).map_or(&[], Vec::as_slice)
+    }
+}
+
+pub(super) struct Inheritance<'a> {
+    pub(super) node: &'a Snapshot,
+    pub(super) album: &'a Album,
+    /// The copy that stays.
+    pub(super) heir: &'a ImageView,
+    /// Those that go, the best first.
+    pub(super) copies: &'a [ImageView],
+    pub(super) origins: &'a Origins,
+    pub(super) now: u64,
+}
+
+impl Inheritance<'_> {
+    /// Returns what was added.
+    pub(super) fn add_to(&self, draft: &mut Draft) -> Vec<Gain> {
+        let mut gained = Vec::new();
+        if let Some((me, stars)) = self.node.user().zip(self.more_stars()) {
+            draft.facts.push(Fact::Rating { image: self.file(), stars, at: self.now });
+            draft.removes.extend(self.album.rating_ids(&me, &self.file()));
+            gained.push(Gain::Stars);
+        }
+        let notes = [
+            (Gain::Caption, Vec::from_iter(self.caption())),
+            (Gain::Date, Vec::from_iter(self.date())),
+            (Gain::Place, Vec::from_iter(self.place())),
+            (Gain::Tags, self.tags()),
+            (Gain::People, self.people()),
+            (Gain::Comments, self.comments()),
+            (Gain::Cover, Vec::from_iter(self.cover())),
+        ];
+        for (gain, notes) in notes.into_iter().filter(|(_, notes)| !notes.is_empty()) {
+            draft.facts.extend(notes.into_iter().map(Fact::from));
+            gained.push(gain);
+        }
+        gained
+    }
+
+    fn file(&self) -> BlobHash {
+        self.heir.image.hash
+    }
+
+    fn other_files(&self) -> impl Iterator<Item = &BlobHash> {
+        self.copies.iter().map(|view| &view.image.hash).filter(|file| **file != self.file())
+    }
+
+    fn note(&self, field: Field, value: String) -> Note {
+        Note::of_file(self.file(), field, Some(value), self.now)
+    }
+
+    fn more_stars(&self) -> Option<u8> {
+        let own_stars = |file: &BlobHash| self.node.rating(self.album, file).mine;
+        self.other_files().filter_map(own_stars).max().filter(|most| Some(*most) > own_stars(&self.file()))
+    }
+
+    fn other_captions(&self) -> impl Iterator<Item = &str> {
+        self.other_files().filter_map(|file| self.album.caption(file))
+    }
+
+    fn caption(&self) -> Option<Note> {
+        let caption = self.other_captions().next().filter(|_| self.album.caption(&self.file()).is_none())?;
+        Some(self.note(Field::Caption, fitting(caption)?))
+    }
+
+    fn date(&self) -> Option<Note> {
+        let mended = |file: &BlobHash| self.album.noted(file, Field::Taken);
+        let present = self.heir.image.taken.as_deref();
+        let of_camera = self.copies.iter().find_map(|view| view.image.taken.as_deref());
+        let date = mended(&self.file()).or(self.other_files().find_map(mended)).or(present).or(of_camera)?;
+        (Some(date) != present).then(|| self.note(Field::Taken, date.to_owned()))
+    }
+
+    fn place(&self) -> Option<Note> {
+        let noted = |file: &BlobHash| self.album.noted(file, Field::Place);
+        let place = self.other_files().find_map(noted).filter(|_| noted(&self.file()).is_none())?;
+        Some(self.note(Field::Place, place.to_owned()))
+    }
+
+    /// A box comes along if the copy has the heir's shape, and nobody else has that face there.
+    fn people(&self) -> Vec<Note> {
+        let people = PhotoPeople::of(self.node, self.album);
+        let mut named = Vec::new();
+        for copy in self.copies.iter().filter(|copy| copy.image.hash != self.file()) {
+            for (person, area) in people.people_in(&copy.image.hash) {
+                let area = area.and_then(|area| area_in_copy(self.node, area, &copy.image, &self.heir.image));
+                named.push((person, area.filter(|area| people.people_at(&self.file(), *area).is_empty())));
+            }
+        }
+
+        // The first word about a person counts, so those with a box go first.
+        named.sort_by_key(|(_, area)| area.is_none());
+        let mut naming = crdt::note::people::Naming::new(self.album, self.node.user(), self.now);
+        for (person, area) in named {
+            // Those beyond the limit of a photo stay with the copy.
+            naming.bring(&person.name, self.file(), area).ok();
+        }
+        naming.into_notes()
+    }
+
+    fn tags(&self) -> Vec<Note> {
+        let (mut present, mut notes) = (Vec::from_iter(self.album.tags(&self.file())), Vec::new());
+
+        // A photo that was out stays out: the heir never begins to wait, and stops if it replaces a copy that did not.
+        present.push(WAITING_TAG);
+        if self.other_files().any(|file| waiting_tags(self.album, file).next().is_none()) {
+            let waiting = waiting_tags(self.album, &self.file());
+            notes.extend(waiting.map(|tag| Note::tag(self.file(), tag, false, self.now)));
+        }
+
+        for tag in self.other_files().flat_map(|file| self.album.tags(file)) {
+            if !present.iter().any(|other| note::is_same_tag(other, tag)) {
+                present.push(tag);
+                notes.push(Note::tag(self.file(), tag, true, self.now));
+            }
+        }
+        notes
+    }
+
+    /// The comments that the heir lacks, with their times; then the captions, stars and origins that it cannot have.
+    fn comments(&self) -> Vec<Note> {
+        let comments_on = |file: &BlobHash| {
+            let comments = self.album.comments(file).into_iter();
+            let comments = comments.filter(|it| it.note.value.as_deref().and_then(CopyLine::read).is_none());
+            comments.filter_map(|comment| Some((as_own(self.node, &comment)?, comment.note.at)))
+        };
+        let caption = self.album.caption(&self.file()).or(self.other_captions().next());
+        let captions = self.other_captions().filter(|other| Some(*other) != caption);
+        let remarks =
+            captions.map(|text| format!("A copy had the caption: {text}")).chain(self.stars_of_others());
+        let remarks =
+            remarks.chain(self.other_origins()).filter_map(|text| Some((fitting(&text)?, self.now)));
+        let mut present: BTreeSet<String> = comments_on(&self.file()).map(|(text, _)| text).collect();
+        let new = self
+            .other_files()
+            .flat_map(comments_on)
+            .chain(remarks)
+            .filter(|(text, _)| present.insert(text.clone()));
+        new.map(|(text, at)| Note { at, ..self.note(Field::Comment, text) }).collect()
+    }
+
+    /// The dates, places and cameras of the copies, as far as the heir will not have them.
+    fn other_origins(&self) -> impl Iterator<Item = String> {
+        let date = self.date().and_then(|note| note.value).or(self.heir.image.taken.clone());
+        let dates = self.copies.iter().filter_map(|view| view.image.taken.as_ref());
+        let dates = dates.filter(move |other| Some(*other) != date.as_ref());
+        let others = self.other_files().flat_map(|file| self.origins.of(file));
+        let others = others.filter(|text| !self.origins.of(&self.file()).contains(text)).cloned();
+        dates.map(|date| format!("A copy had the date {}", date.replace('T', " "))).chain(others)
+    }
+
+    /// Nobody can rate for another member, so the stars of those who have not rated the heir are put in words.
+    fn stars_of_others(&self) -> impl Iterator<Item = String> {
+        let mut most = BTreeMap::new();
+        for (user, stars) in self.other_files().flat_map(|file| self.album.ratings(file)) {
+            most.entry(user).and_modify(|most: &mut u8| *most = stars.max(*most)).or_insert(stars);
+        }
+        for user in self.album.ratings(&self.file()).map(|(user, _)| user).chain(self.node.user()) {
+            most.remove(&user);
+        }
+        most.into_iter().map(|(user, stars)| {
+            format!(
+                "{} gave a copy {}",
+                self.node.name_of(&user),
+                human::count(stars.into(), "star", "stars")
+            )
+        })
+    }
+
+    /// Only the owner chooses the cover.
+    fn cover(&self) -> Option<Note> {
+        let cover = self.album.cover().filter(|_| self.album.owner() == self.node.user())?;
+        let goes = self.other_files().any(|file| *file == cover);
+        goes.then(|| Note::of_album(Field::Cover, Some(self.file().hex()), self.now))
+    }
+}

@@ -1,0 +1,332 @@
+//! `remove-vault`: ends the use of a vault, and may delete its files.
+//!
+//! Effects of `remove-vault`: ends a file, ends a place.
+
+use node::vaults::{Choices, choose};
+
+use crate::NamedVault;
+use crate::add_library::vaults_in;
+use crate::add_vault::facts_of;
+use crate::for_household;
+use commands_core::prelude::*;
+
+/// In the reply this comes before the number of originals that only the vault may have.
+pub(super) const ONLY_THERE: &str = "; it has";
+
+/// Stop using a vault
+///
+/// If you are a curator, all members stop using the vault. Otherwise, only this computer does. The vault's files are kept,
+/// and /addVault starts using it again. If the vault has the only copy of an original, you must add --yes.
+///
+/// --delete asks you to confirm. It is refused if the vault has an original that this computer does not have, or a log file
+/// that this computer cannot read.
+#[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
+#[command(after_help = "Example:
+  calotype remove-vault attic --delete
+  calotype remove-vault usb --all-albums
+  /removeVault attic")]
+pub struct RemoveVault {
+    #[arg(skip)]
+    pub album: Option<String>,
+    /// Name of the vault, as /vaults shows it
+    pub name: String,
+    /// Also delete the vault's files
+    #[arg(long)]
+    pub delete: bool,
+    /// Stop using the vault for all albums, if it was added with --all-albums
+    #[arg(long)]
+    pub all_albums: bool,
+    #[arg(skip)]
+    pub only_copies: Option<OnlyCopies>,
+    /// Whether the user has confirmed that the files are deleted.
+    #[arg(skip)]
+    pub is_confirmed: bool,
+}
+
+impl Typed for RemoveVault {
+    asks_in_album!();
+}
+
+/// What `remove-vault` does about originals that only the vault has. Without this it refuses.
+#[derive(Debug, Clone, Copy, PartialEq, Serialize, Deserialize)]
+#[serde(rename_all = "kebab-case")]
+pub enum OnlyCopies {
+    /// It goes on, as `--yes` was given.
+    GiveUp,
+    /// It refuses, and changes nothing even if there are none.
+    CheckOnly,
+}
+
+/// What has come of removing one album's vault.
+struct Removal {
+    is_for_all_members: bool,
+    /// Whether the other members could not be told through the vault itself.
+    is_untold: bool,
+    /// The number of originals that it has, and this machine has not.
+    absent_originals: u64,
+}
+
+impl Command for RemoveVault {
+    const NAME: &str = "remove-vault";
+    const ACCESS: Access = Access::Paired;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    changes_album!();
+
+    type Reply = DoneMessage;
+
+    fn agree(&mut self) {
+        self.only_copies = Some(OnlyCopies::GiveUp);
+        self.is_confirmed = true;
+    }
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        if node.with(|node| node.is_revoked()).await? {
+            return Err(edit_failure(EditError::Author(crdt::AuthorError::Revoked)));
+        }
+
+        let Self { album, name, delete, all_albums, only_copies, is_confirmed } = self.clone();
+        let library = if all_albums { Some(crate::library_named(node, &name)?) } else { None };
+        let name = library.as_ref().map_or(name, |library| library.name.clone());
+        let vaults = match &library {
+            Some(library) => {
+                let vaults = crate::continued::former_vaults_in(node, library)
+                    .into_iter()
+                    .chain(vaults_in(node, library));
+                vaults.map(NamedVault::in_use).collect()
+            }
+            None => vec![NamedVault::find(node, album, &name).await?],
+        };
+
+        // No original may be freed on a vault's word from the checks below until it is off.
+        let _paused = node::vaults::pause_freeing(node).await?;
+
+        // All are checked before the first is touched.
+        node.vaults.loaded().await?;
+        if delete {
+            for vault in &vaults {
+                require_deletable(node, vault, all_albums).await?;
+            }
+        }
+
+        if only_copies != Some(OnlyCopies::GiveUp) {
+            require_other_copies(node, &vaults).await?;
+            if let Some(library) = &library {
+                for_household::remove_for_people(node, library, OnlyCopies::CheckOnly, progress_sender)
+                    .await?;
+            }
+        }
+        if only_copies == Some(OnlyCopies::CheckOnly) {
+            return reply_done("it can be removed");
+        }
+        if delete && !is_confirmed {
+            return Err(self.question().because("this deletes the vault's files"));
+        }
+
+        // The other homes stop first, or they would write anew into the vault of a shared album while it is deleted.
+        let people = match &library {
+            Some(library) => {
+                for_household::remove_for_people(node, library, OnlyCopies::GiveUp, progress_sender).await?
+            }
+            None => Vec::new(),
+        };
+
+        // One of them may have sent a photo since the check.
+        if delete && !people.is_empty() {
+            for vault in &vaults {
+                require_deletable(node, vault, all_albums).await?;
+            }
+        }
+
+        let former = match &vaults[..] {
+            [NamedVault { used: Ok(vault), .. }] if !all_albums => crate::continued::staying_text(vault),
+            _ => String::new(),
+        };
+
+        let mut removals = Vec::new();
+        for vault in vaults {
+            removals.push(remove(node, vault, delete).await?);
+        }
+        if let Some(library) = library {
+            library.forget(node).await?;
+            if delete {
+                library.delete_marker().await?;
+                library.delete_account_files(node).await?;
+            }
+        }
+
+        // A recovery must not miss an album that was taken out of a library.
+        let wait = crate::waiting::ACCOUNT_FILE_WAIT;
+        crate::account_files::update_account_files(node, node::vaults::Effort::IfDue, wait).await;
+
+        let who = match &removals[..] {
+            _ if all_albums => "no album uses",
+            [Removal { is_for_all_members: true, .. }] => "the album no longer uses",
+            _ => "this computer no longer uses",
+        };
+        let files = if delete {
+            "its files are deleted"
+        } else if removals.iter().any(|removal| removal.is_untold) {
+            "its files stay, and members who meet only there are not told"
+        } else {
+            "its files stay"
+        };
+        let absent = match removals.iter().map(|removal| removal.absent_originals).sum() {
+            0 => String::new(),
+            count => {
+                format!(
+                    "{ONLY_THERE} {} that this computer does not have",
+                    human::count(count, "original", "originals")
+                )
+            }
+        };
+        let of_people = if people.is_empty() {
+            String::new()
+        } else {
+            format!("; it has ended for {} too, and the files of their own albums stay", people.join(", "))
+        };
+        reply_done(format!("{who} the vault {name}; {files}{absent}{of_people}{former}"))
+    }
+}
+
+impl RemoveVault {
+    fn question(self) -> Question {
+        let scope = if self.all_albums { "all albums" } else { "this album" };
+        let name = clean(&self.name);
+        let text = format!("This deletes the files of the vault {name} for {scope}. That cannot be undone.");
+
+        let confirmed = RemoveVault { is_confirmed: true, ..self };
+        Question::new(text, "Go on?", confirmed, Otherwise::Stop("nothing was changed".to_owned()))
+    }
+}
+
+/// Fails if an original would have no place left without these vaults.
+async fn require_other_copies(node: &Handle, vaults: &[NamedVault]) -> Result<()> {
+    node.vaults.loaded().await?;
+
+    let ids: BTreeSet<_> = vaults.iter().map(|vault| vault.id).collect();
+    let mut originals = Vec::new();
+    for vault in vaults {
+        let files = match &vault.used {
+            Ok(used) => Some(used.originals_in_it().await?),
+            Err(_) => None,
+        };
+        originals.push((vault.album, files));
+    }
+
+    let find_names = move |node: &Snapshot| {
+        let mut names = Vec::new();
+        for (album, files) in originals {
+            let Some(album) = node.engine.album(&album) else { continue };
+            let custody = node::custody::Custody::of(node, album);
+
+            // A vault that this computer does not use may have any original.
+            let files = files.unwrap_or_else(|| originals_of(album));
+
+            for file in files {
+                let rest =
+                    custody.verdict_of(&file, |place| place.vault_id().is_none_or(|id| !ids.contains(&id)));
+                if !rest.exists() {
+                    let name = album.images_of_blob(&file).pop().map(|view| view.name);
+                    names.push(name.unwrap_or_else(|| "one in the trash".to_owned()));
+                }
+            }
+        }
+        names.sort();
+        names
+    };
+    let names = node.read_snapshot(find_names).await?;
+    if names.is_empty() {
+        return Ok(());
+    }
+
+    let count = human::count(names.len() as u64, "original", "originals");
+
+    // Files that are missing there count too, since a sync program may bring them back.
+    let message = format!("the vault may have the only copy of {count}: {}", human::list_names(&names, 5));
+    let hint = "add another vault first, which gets them from this one; --yes removes it anyway";
+    Err(Failure::new(Code::Usage, message, hint).because(Reason::OnlyCopyInVault))
+}
+
+fn originals_of(album: &Album) -> Vec<crdt::id::BlobHash> {
+    let outlines = album.entry_refs().map(|entry| entry.outline());
+    let files: BTreeSet<_> =
+        outlines.filter(|outline| outline.media.is_some()).map(|outline| outline.file).collect();
+
+    files.into_iter().collect()
+}
+
+/// With `names_album` a failure says which album it is about.
+async fn require_deletable(node: &Handle, vault: &NamedVault, names_album: bool) -> Result<()> {
+    let NamedVault { album, id, .. } = *vault;
+    let check_role = move |node: &mut Node| {
+        let here = album_here(node, album)?;
+        let is_shared = !facts_of(here, id).is_empty();
+        if is_shared && node.followed(album) != album {
+            crate::continued::require_right_to_delete(node, here, id)?;
+        } else if is_shared {
+            rights::require_role_even_if_deleted(node, here, Role::Curator)?;
+        }
+        Ok::<_, Failure>(())
+    };
+    let mut result = node.with(check_role).await?;
+    if result.is_ok() {
+        result = vault.used.clone()?.require_nothing_only_there().await;
+    }
+
+    match result {
+        Err(failure) if names_album => {
+            let name =
+                node.with(move |node| album_here(node, album).map(|album| album.name().to_owned())).await??;
+            Err(Failure { message: format!("{name}: {}", failure.message), ..failure })
+        }
+        other => other,
+    }
+}
+
+async fn remove(node: &Handle, vault: NamedVault, delete: bool) -> Result<Removal> {
+    let NamedVault { album, id, used } = vault;
+    let used = used.ok();
+
+    let originals = match &used {
+        Some(vault) => vault.originals_in_it().await?,
+        None => Vec::new(),
+    };
+    let remove_facts = move |node: &mut Node| {
+        let here = album_here(node, album)?;
+        let is_curator = rights::require_role_even_if_deleted(node, here, Role::Curator).is_ok();
+        let facts = if is_curator { facts_of(here, id) } else { Vec::new() };
+
+        // Another member may have sent a photo since the check.
+        let absent = originals.iter().filter(|blob| !node.engine.is_here(blob)).count() as u64;
+        if delete && absent > 0 {
+            let message = "the vault is not deleted: more photos have come meanwhile";
+            return Err(Failure::new(Code::Denied, message, "\0/sync fetches them"));
+        }
+        Ok((absent, edit_by(node, Origin::Person, album, Vec::new(), facts)?))
+    };
+    let (absent_originals, durable) = node.with(remove_facts).await??;
+    let is_for_all_members = durable.is_some();
+    wait_until_stored(durable).await?;
+
+    // A library would give the album a vault again at once.
+    if let Some(library) = used.as_ref().and_then(|vault| vault.library()) {
+        choose(node, (album, library.vault_of(album)), |choices| choices.is_off = true).await?;
+    }
+
+    // After a removal for all the place is remembered, so that /undo brings the vault back.
+    let is_in_library = used.as_ref().is_some_and(|vault| vault.library().is_some());
+    let switch_off = |choices: &mut Choices| {
+        choices.is_off = !is_for_all_members || is_in_library;
+        choices.outlives_fact = false;
+        choices.trusted = None;
+    };
+    choose(node, (album, id), switch_off).await?;
+
+    let mut is_untold = false;
+    match used {
+        Some(vault) if delete => vault.erase().await?,
+        Some(vault) if is_for_all_members => is_untold = vault.write_changes().await.is_err(),
+        _ => {}
+    }
+    Ok(Removal { is_for_all_members, is_untold, absent_originals })
+}

@@ -1,0 +1,65 @@
+//! Explains a line whose recipe is wrong. The recipe begins at the first word that names no image, so the failure can name the step
+//! that is wrong, whichever word came last.
+
+use filters::RecipeError;
+use filters::vocabulary;
+
+use super::grammar::{Grammar, Slot, Thing};
+use super::knowledge::Knowledge;
+use super::line::Line;
+use super::readings::Reader;
+use commands_core::arguments::recipe_words::{failure_of, first_filter};
+use commands_core::arguments::spaced_names::{NAME_WORDS_MAX, file_extension};
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::looks_like_pattern;
+use editing_commands::editing::generated_background::BackgroundWish;
+
+/// `None` if the command takes no recipe, or if the fault seems to lie elsewhere.
+pub(super) fn explain_wrong_recipe(
+    line: &Line,
+    grammar: &Grammar,
+    knowledge: &Knowledge,
+    failure: &Failure,
+) -> Option<Failure> {
+    let (Slot::One(Thing::Recipe), slots_before) = grammar.slots.split_last()? else { return None };
+
+    let reader = Reader::new(line, knowledge);
+    let read_until = |end: usize| {
+        let reading = reader.best_readings(slots_before, &line.arguments[..end]).into_iter().next()?;
+        reading.is_certain().then_some((end, reading))
+    };
+    let (start, reading) = (0..=line.arguments.len()).rev().take(NAME_WORDS_MAX + 1).find_map(read_until)?;
+
+    let words = line.words_at(&line.arguments[start..]);
+    let first_word = *words.first()?;
+    let misread = vocabulary::read(&words).err()?;
+
+    // Only a job service knows its algorithms.
+    if line.has_flag("lab") && first_filter(first_word).is_none() {
+        return None;
+    }
+
+    // The command has explained where the text for a generated background ends.
+    if line.has_flag("lab") && words.iter().any(|word| BackgroundWish::parse(word).is_some()) {
+        return None;
+    }
+
+    // Such a word may just as well be the mistyped name of another image.
+    if let RecipeError::UnknownFilter { name, .. } = &misread.error {
+        let looks_like_image = file_extension(name).is_some() || looks_like_pattern(name);
+        let is_first_of_several = words.len() > 1 && first_word.contains(name.as_str());
+        let suggests_image = failure.code == Code::NotFound && failure.suggests_name();
+
+        if looks_like_image || (is_first_of_several && (misread.meant_word.is_none() || suggests_image)) {
+            return None;
+        }
+    }
+
+    let mut explained = Failure { code: failure.code, ..failure_of(&misread) };
+    if let Some(recipe) = &misread.meant_recipe {
+        let mut arguments = reading.values();
+        arguments.push(recipe.as_str());
+        explained.hint = format!("{} Then type {}", explained.hint, line.offer(&arguments, &[]));
+    }
+    Some(explained)
+}

@@ -1,0 +1,362 @@
+//! Decides which albums get a command about some photos, and reads the command once for each of them.
+
+use crdt::ImageView;
+use node::find::photo::Photo;
+use node::stacks;
+use serde_json::{Value, json};
+
+use super::{ChangedInAlbum, ChangedPhotos, Part, PhotoChange, Purpose};
+use crate::page_command::input::{Input, PageFields, refusal};
+use crate::page_command::list::rule_for;
+use crate::page_command::rule::Work;
+use crate::web::page_entries::entries_with_hashes;
+use crate::web::whole_trash::removal_ids;
+use albums_commands::images::remove_image::may_remove;
+use albums_commands::notes::in_sight::InSight;
+use commands_core::admission::AlbumChoice;
+use commands_core::common::transfers::has_other_members;
+use commands_core::prelude::*;
+use commands_core::selection::all_albums::{library, library_with, own_entry};
+use commands_core::selection::image_choice::view_of_removed;
+use commands_core::selection::page_image::PageImage;
+use editing_commands::editing::versions::upright::depends_on_turn;
+
+/// Which of a photo's albums a command goes to.
+#[derive(Clone, Copy, PartialEq)]
+pub(in crate::page_command) enum Reach {
+    /// The one whose picture and words the list in sight shows. Words are meant for the members of one album.
+    Own,
+    /// All but that one. The field `elsewhere` of a filter asks for them.
+    Others,
+    /// Those of the list in sight: one album, or all.
+    List,
+    /// All, whichever list is in sight.
+    Library,
+    /// Those that it has left by the removals that the Trash has listed.
+    Trash,
+}
+
+impl Reach {
+    /// `None` for a command that needs an album.
+    pub(in crate::page_command) fn of(command: &str) -> Option<Self> {
+        Some(match command {
+            "tag" | "untag" | "name-person" | "filter" | "copy-image" | "move-image" => Reach::Own,
+            "rate" | "set-place" | "remove" => Reach::List,
+            "turn" | "set-date" | "take-heart-back" => Reach::Library,
+            "restore" | "purge" => Reach::Trash,
+            _ => return None,
+        })
+    }
+}
+
+/// A command, with the fields that say where it goes.
+struct Wish<'a> {
+    node: &'a Snapshot,
+    command: &'a str,
+    reach: Reach,
+    /// The albums of the list in sight. The field `list` has the id of its album, unless it is Photos.
+    list: Vec<&'a Album>,
+    /// For `Reach::Trash`: by the hash of each photo, the ids of its removals that are meant.
+    removals: BTreeMap<String, Vec<String>>,
+    /// For a purge: by the id of each album, the fingerprint of the question that the user has agreed to.
+    listed: BTreeMap<String, String>,
+    /// For a copy or a move.
+    takes_all_comments: bool,
+    /// The fields of the command itself.
+    fields: PageFields,
+}
+
+impl PhotoChange {
+    /// The field `albums` limits the change to the albums with these ids. With `dry_run` nothing is changed, and the reply says what would be.
+    pub(in crate::page_command) fn read<'a>(
+        page: &mut Input<'a>,
+        command: &'a str,
+        reach: Reach,
+    ) -> Result<Work> {
+        let node = page.node;
+        let list_id: Option<String> = page.get("list")?;
+        let (list, mut albums) = match list_id.map(|id| node.album(Some(&id))).transpose()? {
+            Some(album) => (vec![album], library_with(node, album)),
+            None => (library(node).collect(), library(node).collect()),
+        };
+        let album_ids: Option<Vec<String>> = page.get("albums")?;
+        if let Some(ids) = &album_ids {
+            albums.retain(|album| ids.contains(&album.id().hex()));
+        }
+        albums.sort_by_key(|album| album.name());
+
+        let reach = match command {
+            "filter" if page.get("elsewhere")? => Reach::Others,
+            // An edit goes where the user was told, also if a box has given the photo another own album since.
+            "filter" if album_ids.is_some() => Reach::Library,
+            _ => reach,
+        };
+
+        let is_dry_run: bool = page.get("dry_run")?;
+        let chosen = page.if_chosen(Input::images)?;
+        let wish = Wish {
+            node,
+            command,
+            reach,
+            list,
+            removals: page.get("removals")?,
+            listed: page.get("listed")?,
+            takes_all_comments: page.get("all_comments")?,
+            fields: page.take_fields(),
+        };
+
+        let mut change = match chosen {
+            Some(chosen) => wish.split(&albums, &chosen)?,
+            None if command == "purge" => wish.for_whole_trashes(&albums)?,
+            None => return Err(refusal("this command needs images".to_owned())),
+        };
+        if is_dry_run {
+            for part in
+                std::mem::take(&mut change.parts).iter().filter(|part| part.purpose == Purpose::Change)
+            {
+                change.report.count(part.album, part.photos.iter().map(|photo| (&photo.hash, &photo.name)));
+            }
+        }
+        Ok(Work::Photos(Box::new(change)))
+    }
+}
+
+impl Wish<'_> {
+    fn for_whole_trashes(&self, albums: &[&Album]) -> Result<PhotoChange> {
+        let parts = albums.iter().map(|album| self.part(album, None)).collect::<Result<_>>()?;
+        let albums = albums.iter().map(|album| ChangedInAlbum::new(album, false)).collect();
+        Ok(PhotoChange { parts, report: ChangedPhotos { albums, ..ChangedPhotos::default() } })
+    }
+
+    /// Errors: `not_found` if somebody has taken all photos away meanwhile.
+    fn split(&self, albums: &[&Album], chosen: &[PageImage]) -> Result<PhotoChange> {
+        let (mut report, mut parts, mut in_read_only) = (ChangedPhotos::default(), Vec::new(), Vec::new());
+        let mut found = BTreeSet::new();
+
+        for album in albums {
+            let mut views = self.entries_in(album, chosen);
+            found.extend(views.iter().map(|view| view.image.hash));
+            views.retain(|view| self.is_needed_for(album, view));
+            if views.is_empty() {
+                continue;
+            }
+
+            let is_read_only =
+                self.needed_role().is_some_and(|role| rights::require_role(self.node, album, role).is_err());
+            report.albums.push(ChangedInAlbum::new(album, is_read_only));
+            if is_read_only {
+                in_read_only.push((album, views));
+                continue;
+            }
+
+            // An album removes all that it is asked for, or nothing. Asked for these alone, it says why it refuses them.
+            let is_refused =
+                |view: &mut ImageView| self.command == "remove" && !may_remove(self.node, album, view);
+            let refused: Vec<ImageView> = views.extract_if(.., is_refused).collect();
+            if !views.is_empty() {
+                parts.extend(self.turn_first(album, &views)?);
+                parts.push(self.part(album, Some(&views))?);
+            }
+            if !refused.is_empty() {
+                parts.push(Part { purpose: Purpose::Refusal, ..self.part(album, Some(&refused))? });
+            }
+        }
+
+        // If no album can be changed, one is asked all the same, and says why not.
+        if let Some((album, views)) = in_read_only.first().filter(|_| parts.is_empty()) {
+            parts.push(Part { purpose: Purpose::Refusal, ..self.part(album, Some(views))? });
+        }
+
+        let is_gone = |image: &&PageImage| match BlobHash::from_hex(&image.hash) {
+            Some(file) if self.reach == Reach::Trash => !found.contains(&file),
+            Some(file) => Photo::among(&self.list, file).holders().next().is_none(),
+            None => true,
+        };
+        let place = if self.reach == Reach::Trash { "trash" } else { "album" };
+        let gone: Vec<&PageImage> = chosen.iter().filter(is_gone).collect();
+        for image in &gone {
+            let message =
+                format!("{} is not in the {place} any more", shorten(&image.name, IMAGE_NAME_COLUMNS));
+            let mut failure =
+                Failure::new(Code::NotFound, message, "somebody else was quicker; \0/log tells who");
+            if self.reach != Reach::Trash {
+                failure = failure.because(Reason::ImageRemoved);
+            }
+            if gone.len() == chosen.len() {
+                return Err(failure);
+            }
+            report.fail(&image.name, &failure);
+        }
+        Ok(PhotoChange { parts, report })
+    }
+
+    /// The role without which an album is passed over. `None` if a photo has only one album to go to, which has to answer for itself.
+    fn needed_role(&self) -> Option<Role> {
+        match (self.reach, self.command) {
+            (Reach::Own, _) | (Reach::Trash, "restore") => None,
+            (_, "rate" | "take-heart-back") => Some(Role::Viewer),
+            _ => Some(Role::Contributor),
+        }
+    }
+
+    /// The entries of the chosen photos that the command reaches in this album.
+    fn entries_in(&self, album: &Album, chosen: &[PageImage]) -> Vec<ImageView> {
+        let is_listed = self.list.iter().any(|listed| listed.id() == album.id());
+        if self.reach == Reach::Trash {
+            let mut gone = if is_listed { album.gone() } else { Vec::new() };
+            let hashes: BTreeSet<&String> = chosen.iter().map(|image| &image.hash).collect();
+            gone.retain(|view| hashes.contains(&view.image.hash.hex()));
+
+            let ids = removal_ids(self.node, album, &gone);
+            gone.retain(|view| {
+                self.removals
+                    .get(&view.image.hash.hex())
+                    .is_some_and(|meant| meant.contains(&ids[&view.removal]))
+            });
+            return gone.iter().map(view_of_removed).collect();
+        }
+
+        let entries_of = |file: &BlobHash| {
+            if !album.has_file(file) {
+                return Vec::new();
+            }
+            let Some((at, _)) = own_entry(self.node, &self.list, file) else { return Vec::new() };
+            let is_own = self.list[at].id() == album.id();
+            let is_reached = match self.reach {
+                Reach::Own => is_own,
+                Reach::Others => !is_own,
+                Reach::List => is_listed,
+                Reach::Library | Reach::Trash => true,
+            };
+            if is_reached { album.images_of_blob(file) } else { Vec::new() }
+        };
+
+        // An album may have a file under several names. To leave the album, it has to lose all of them.
+        if self.reach == Reach::Own {
+            return entries_with_hashes(chosen.to_vec(), entries_of).0;
+        }
+        let files: BTreeSet<BlobHash> =
+            chosen.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
+        let entries_max = if self.command == "remove" { usize::MAX } else { 1 };
+        files.iter().flat_map(|file| entries_of(file).into_iter().take(entries_max)).collect()
+    }
+
+    fn is_needed_for(&self, album: &Album, view: &ImageView) -> bool {
+        let file = view.image.hash;
+        let destination = || self.node.album(self.fields.0.get("to")?.as_str().map(Some)?).ok();
+        match self.command {
+            // A copy would bring its words to an album that has the photo already.
+            "copy-image" => destination().is_none_or(|to| !to.has_file(&file)),
+            "move-image" => destination().is_none_or(|to| to.id() != album.id()),
+            // The stars in the other albums stay.
+            "take-heart-back" => Photo::among(&[album], file).has_heart_of(self.node.user()),
+            _ => true,
+        }
+    }
+
+    /// The command as this album would get it from its own page. Without `views` it is about the whole trash.
+    fn part(&self, album: &Album, views: Option<&[ImageView]>) -> Result<Part> {
+        let mut fields = self.fields.clone();
+        let mut set = |name: &str, value| drop(fields.0.insert(name.to_owned(), value));
+        match self.command {
+            "turn" | "set-date" | "set-place" => {
+                set("in_sight", json!(self.in_sight(self.command, views.unwrap_or_default())))
+            }
+            // No other album has a new photo, so it cannot follow their corrections later.
+            "filter" if self.is_set("separate") => {
+                let photos = views.unwrap_or_default().iter().map(|view| self.photo_above(album, view));
+                set("in_sight", json!(InSight::of(photos)))
+            }
+            // What the user has written in a private album was meant for nobody else.
+            "copy-image" | "move-image" => {
+                let unasked = if has_other_members(self.node, album) { "own" } else { "none" };
+                set("comments", json!(if self.takes_all_comments { "all" } else { unasked }));
+            }
+            "restore" if self.list.len() > 1 && !self.fields.0.contains_key("album_choice") => {
+                set("album_choice", json!(AlbumChoice::Shown))
+            }
+            "purge" => {
+                set("consent", json!(self.listed.get(&album.id().hex()).cloned().map(Consent::Listed)))
+            }
+            _ => {}
+        }
+
+        // Steps are added to the picture that this album shows.
+        let stacks = stacks::current(self.node, album);
+        let picture_of = |view: &ImageView| {
+            let shown = self.is_set("on_shown").then(|| stacks.shown(album, &view.image.hash)).flatten();
+            page_image(shown.as_ref().unwrap_or(view))
+        };
+
+        let images = views.map(|views| views.iter().map(picture_of).collect());
+        let work = self.read_in(album, self.command, fields, images)?;
+        let photos = views.unwrap_or_default().iter().map(page_image).collect();
+        Ok(Part { album: album.id(), photos, work, purpose: Purpose::Change })
+    }
+
+    /// In Photos a photo may have a turn that only another album has. If the result depends on it, this album gets it first.
+    fn turn_first(&self, album: &Album, views: &[ImageView]) -> Result<Option<Part>> {
+        if !self.fields.0.get("recipe").and_then(Value::as_str).is_some_and(depends_on_turn) {
+            return Ok(None);
+        }
+
+        let photos = views.iter().map(|view| self.photo_above(album, view));
+        let differing = photos.filter(|photo| photo.turn() != album.turn(&photo.file()));
+        let views: Vec<ImageView> =
+            differing.filter_map(|photo| album.images_of_blob(&photo.file()).pop()).collect();
+        if views.is_empty() {
+            return Ok(None);
+        }
+
+        let mut fields = PageFields::default();
+        fields.0.insert("in_sight".to_owned(), json!(self.in_sight("turn", &views)));
+        let work = self.read_in(album, "turn", fields, Some(views.iter().map(page_image).collect()))?;
+        Ok(Some(Part { album: album.id(), photos: Vec::new(), work, purpose: Purpose::Preparation }))
+    }
+
+    /// The photo that this entry is, or is an edit of.
+    fn photo_above(&self, album: &Album, view: &ImageView) -> Photo<'_> {
+        let top = stacks::current(self.node, album).top_above(&view.image.hash);
+        Photo::among(&self.list, top.unwrap_or(view.image.hash))
+    }
+
+    fn is_set(&self, field: &str) -> bool {
+        self.fields.0.get(field) == Some(&Value::Bool(true))
+    }
+
+    /// Those of the photos whose albums disagree about what the command corrects. It starts from what the list shows of them.
+    fn in_sight(&self, command: &str, views: &[ImageView]) -> InSight {
+        let albums: Vec<&Album> = library(self.node).chain(self.list.iter().copied()).collect();
+        let is_disputed = |file: &BlobHash| {
+            let taken = |album: &Album| Photo::among(&[album], *file).taken();
+            let agree = |one: &Album, other: &Album| match command {
+                "turn" => one.turn(file) == other.turn(file),
+                "set-date" => taken(one) == taken(other),
+                _ => one.place(file) == other.place(file),
+            };
+            let holders: Vec<&Album> = Photo::among(&albums, *file).holders().collect();
+            holders.windows(2).any(|pair| !agree(pair[0], pair[1]))
+        };
+
+        let disputed = views.iter().map(|view| view.image.hash).filter(is_disputed);
+        InSight::of(disputed.map(|file| Photo::among(&self.list, file)))
+    }
+
+    fn read_in(
+        &self,
+        album: &Album,
+        command: &str,
+        fields: PageFields,
+        images: Option<Vec<PageImage>>,
+    ) -> Result<Work> {
+        let rule = rule_for(command).ok_or_else(|| refusal(format!("{command} is no command")))?;
+        let mut input = Input::new(self.node, Some(album.id().hex()), fields, images);
+
+        let work = rule.read_work(&mut input)?;
+        input.finish().map(|()| work)
+    }
+}
+
+pub(super) fn page_image(view: &ImageView) -> PageImage {
+    PageImage { hash: view.image.hash.hex(), name: view.name.clone() }
+}

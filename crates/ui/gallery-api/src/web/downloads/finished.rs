@@ -1,0 +1,96 @@
+//! Lists the finished files for the gallery's Download. The gallery's server makes them of the stored files while it sends them.
+//!
+//! Effects of `ListFinished`: none.
+
+use super::{OriginalFile, OriginalFiles, Originals};
+pub use albums_commands::images::finished::{
+    AlbumWords, FileRecipient, FileWishes, FinishedFile, Finishing, JpegWish,
+};
+pub use albums_commands::images::name_pattern::NamePattern;
+pub use albums_commands::images::purpose::ExportPurpose;
+use albums_commands::images::writing::shown::finished_images;
+use commands_core::common::transfers;
+use commands_core::prelude::*;
+use commands_core::selection::all_albums::library_with;
+
+/// Asks for the same files as [`Originals`] does, with their names as finished files.
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct ListFinished {
+    #[serde(flatten)]
+    pub originals: Originals,
+    pub wishes: FileWishes,
+    /// Whether the photos get the turns and dates that they have among all photos, and not those of their album.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub among_all: bool,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct FinishedList {
+    /// Hashes and sizes are those of the stored files.
+    pub stored: OriginalFiles,
+    /// By the hashes of those that are not sent as they are.
+    pub finishings: BTreeMap<String, Finishing>,
+    /// By the hashes of the others.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub words: BTreeMap<String, AlbumWords>,
+}
+
+impl Command for ListFinished {
+    const NAME: &str = "list-finished";
+    const ACCESS: Access = Access::Guest;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    type Reply = FinishedList;
+
+    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        let ListFinished { originals, wishes, among_all } = self;
+        let label = originals.album.clone();
+        let mut stored = originals.run(node, progress_sender).await?;
+
+        let sizes: BTreeMap<BlobHash, u64> = stored
+            .files
+            .drain(..)
+            .filter_map(|file| Some((BlobHash::from_hex(&file.hash)?, file.size)))
+            .collect();
+        let pictures: Vec<BlobHash> = sizes.keys().copied().collect();
+        let list = move |node: &Snapshot| {
+            let album = node.album(label.as_deref())?;
+            let among = if among_all { library_with(node, album) } else { vec![album] };
+            let stacks = node::stacks::current(node, album);
+            Ok::<_, Failure>(finished_images(node, album, &among, &stacks, &pictures, wishes))
+        };
+
+        let (mut finishings, mut words) = (BTreeMap::new(), BTreeMap::new());
+        for (image, finishing) in node.read_snapshot(list).await?? {
+            let with_name =
+                |why: Failure| Failure { message: format!("{}: {}", image.shown_name, why.message), ..why };
+
+            if let Some(mut finishing) = finishing.map_err(with_name)? {
+                let prepared = finishing.prepare(node, image.hash, &image.shown_name, progress_sender).await;
+                transfers::end_use(node, vec![image.hash]);
+                if prepared.is_err() {
+                    stored.missing.push(image.shown_name);
+                    continue;
+                }
+                finishings.insert(image.hash.hex(), finishing);
+            } else {
+                words.insert(image.hash.hex(), image.album_words);
+            }
+
+            let size = sizes.get(&image.hash).copied().unwrap_or(image.size);
+            stored.files.push(OriginalFile {
+                name: image.file.name,
+                hash: image.hash.hex(),
+                size,
+                time: image.time,
+            });
+        }
+        Ok(FinishedList { stored, finishings, words })
+    }
+}
+
+impl Show for FinishedList {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        self.stored.page(paint, columns)
+    }
+}

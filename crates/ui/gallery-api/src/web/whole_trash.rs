@@ -1,0 +1,353 @@
+//! What the gallery's Trash and `trash --all-albums` show: the removed photos of all of them, and the deleted albums. `set_aside.rs` has the rest.
+//!
+//! It lists photos, and not entries. A photo counts once, in however many trashes it is and however many files went with it. It is shown
+//! with its last removal, and Restore takes back only that: whoever has removed it from a shared album, and later from a private one,
+//! does not want it shared again.
+//!
+//! Effects of `WholeTrash`: none.
+
+use crdt::id::HeaderHash;
+use crdt::story::GoneView;
+use node::stacks::Stacks;
+
+use albums_commands::copying::undoing::removals_by_moves;
+use commands_core::changes::arrivals::arrival_times;
+use commands_core::changes::overruled::OverruledWork;
+use commands_core::changes::removers::Removers;
+use commands_core::prelude::*;
+use commands_core::selection::image_choice::view_of_removed;
+use history_commands::history::undo::Undo;
+
+/// How far a chain of edits is followed to find its photo. A member could write one without an end.
+const EDIT_CHAIN_MAX: usize = 16;
+/// Among so many of the owner's last commands the deletion is looked for. Nothing can be written to a deleted album, so only what
+/// the owner's other computers did meanwhile comes after it.
+const COMMANDS_AFTER_DELETION_MAX: usize = 64;
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub(crate) struct WholeTrash {
+    /// The id of the only album whose photos are wanted. `None` means all albums here.
+    pub only: Option<String>,
+    /// Lists the photos that were moved to another album, instead of the deleted ones.
+    pub moved: bool,
+    pub offset: usize,
+    pub limit: usize,
+}
+
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
+pub struct TrashContents {
+    /// The wanted part of the list, the last removed first.
+    pub photos: Vec<TrashedPhoto>,
+    /// How many deleted photos the wanted albums have together, and how many moved ones.
+    pub removed: u64,
+    pub moved: u64,
+    /// All albums here, by name.
+    pub albums: Vec<TrashOfAlbum>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TrashOfAlbum {
+    pub id: String,
+    pub name: String,
+    /// How many deleted photos its trash has, and how many moved ones.
+    pub removed: u64,
+    pub moved: u64,
+    /// How many edits it has that newer ones have replaced. They are not listed, since they would bury the photos.
+    pub earlier_edits: u64,
+    /// After how many seconds in the trash a photo is purged.
+    pub expires_after: Option<u64>,
+    pub last_purge: Option<String>,
+    /// For the owner of a deleted album: the id of the command whose undo restores it.
+    pub deletion: Option<String>,
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct TrashedPhoto {
+    /// The ids of the albums that it has left by its last removal. The other keys tell of the first.
+    pub album_ids: Vec<String>,
+    /// The ids of its removals, the last one first. `restore` and `purge` take them.
+    pub removals: Vec<String>,
+    pub hash: String,
+    pub name: String,
+    pub is_edit: bool,
+    /// For an edit: the name of the photo that it was made of, if the album or its trash has that.
+    pub edit_of: Option<String>,
+    pub removed_by: String,
+    /// When the removal arrived here.
+    pub removed: Option<String>,
+    /// The name of another album that shows the same file.
+    pub shown_in: Option<String>,
+    /// A member who has worked on it without knowing of the removal.
+    pub work_by: Option<String>,
+    pub may_restore: bool,
+}
+
+impl Command for WholeTrash {
+    const NAME: &str = "whole-trash";
+    const ACCESS: Access = Access::PairedTemporarily;
+    const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_LOOKS: bool = true;
+
+    type Reply = TrashContents;
+
+    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+        node.read_snapshot(move |node| self.read(node)).await
+    }
+}
+
+impl WholeTrash {
+    pub(crate) fn read(&self, node: &Snapshot) -> TrashContents {
+        let albums = albums_here(node);
+        let trashes: Vec<AlbumTrash<'_>> =
+            albums.iter().map(|album| AlbumTrash::read(node, album, &albums)).collect();
+
+        let is_wanted = |trash: &&AlbumTrash<'_>| match &self.only {
+            Some(id) => *id == trash.album.id().hex(),
+            // The photos of a deleted album come back only with the album.
+            None => !trash.album.is_deleted(),
+        };
+        let wanted: Vec<&AlbumTrash<'_>> = trashes.iter().filter(is_wanted).collect();
+
+        let mut lines: Vec<Line<'_>> =
+            wanted.iter().flat_map(|trash| trash.lines(node, self.moved)).collect();
+        // The sort is stable, so photos that were removed together stay in their album's order.
+        lines.sort_by(|one, other| other.removed.cmp(&one.removed));
+
+        // Describing a photo takes further passes over its album, so only the wanted part is described.
+        let mut by_album: BTreeMap<AlbumId, Vec<(usize, Vec<Line<'_>>)>> = BTreeMap::new();
+        for (position, lines) in by_photo(lines).into_iter().enumerate().skip(self.offset).take(self.limit) {
+            by_album.entry(lines[0].album).or_default().push((position, lines));
+        }
+        let mut photos = BTreeMap::new();
+        for trash in &wanted {
+            if let Some(listed) = by_album.remove(&trash.album.id()) {
+                photos.extend(trash.describe(node, &albums, listed));
+            }
+        }
+
+        TrashContents {
+            photos: photos.into_values().collect(),
+            removed: photo_count(wanted.iter().flat_map(|trash| &trash.removed)),
+            moved: photo_count(wanted.iter().flat_map(|trash| &trash.moved)),
+            albums: trashes.iter().map(|trash| trash.summary(node)).collect(),
+        }
+    }
+}
+
+/// One entry of a trash, as far as it is needed for sorting.
+struct Line<'a> {
+    album: AlbumId,
+    view: &'a GoneView,
+    removal: String,
+    removed: Option<String>,
+}
+
+/// The lines of each photo. The photos keep the order of their first lines.
+fn by_photo(lines: Vec<Line<'_>>) -> Vec<Vec<Line<'_>>> {
+    let mut positions = BTreeMap::new();
+    let mut photos: Vec<Vec<Line<'_>>> = Vec::new();
+    for line in lines {
+        let position = *positions.entry(line.view.image.hash).or_insert(photos.len());
+        match photos.get_mut(position) {
+            Some(lines) => lines.push(line),
+            None => photos.push(vec![line]),
+        }
+    }
+    photos
+}
+
+fn photo_count<'a>(views: impl IntoIterator<Item = &'a GoneView>) -> u64 {
+    BTreeSet::from_iter(views.into_iter().map(|view| view.image.hash)).len() as u64
+}
+
+/// For each op that has removed one of these entries, the id of its removal: that of the change, if several albums have a part in it,
+/// and else that of the command.
+pub(crate) fn removal_ids(node: &Snapshot, album: &Album, gone: &[GoneView]) -> BTreeMap<HeaderHash, String> {
+    let id_of = |op: HeaderHash| {
+        let command = album.command_of(&op).unwrap_or(op);
+        node.change_of(album.id(), command).map_or_else(|| command.hex(), |change| change.hex())
+    };
+    let ops: BTreeSet<HeaderHash> = gone.iter().map(|view| view.removal).collect();
+    ops.into_iter().map(|op| (op, id_of(op))).collect()
+}
+
+/// The trash of one album.
+struct AlbumTrash<'a> {
+    album: &'a Album,
+    removed: Vec<GoneView>,
+    moved: Vec<GoneView>,
+    removal_ids: BTreeMap<HeaderHash, String>,
+    earlier_edit_count: usize,
+}
+
+impl<'a> AlbumTrash<'a> {
+    fn read(node: &Snapshot, album: &'a Album, albums: &[&Album]) -> Self {
+        let mut gone = album.gone();
+        let earlier_edit_count = gone.extract_if(.., |view| album.is_earlier_edit(&view.image)).count();
+
+        // What went together with the top of its stack belongs to that photo.
+        let removal_ids = removal_ids(node, album, &gone);
+        let stacks = Stacks::within(album, gone.iter().map(view_of_removed));
+        let removed_files: BTreeSet<_> =
+            gone.iter().map(|view| (view.image.hash, &removal_ids[&view.removal])).collect();
+        gone.retain(|view| {
+            let top = stacks.top_above(&view.image.hash);
+            !top.is_some_and(|top| removed_files.contains(&(top, &removal_ids[&view.removal])))
+        });
+
+        let moves = if gone.is_empty() { BTreeSet::new() } else { removals_by_moves(node, album.id()) };
+
+        let mut moving_ops: BTreeSet<HeaderHash> = BTreeSet::new();
+        if !moves.is_empty() {
+            moving_ops.extend(gone.iter().map(|view| view.removal));
+            moving_ops.retain(|op| album.command_of(op).is_some_and(|command| moves.contains(&command)));
+        }
+
+        // If no album shows a moved photo any more, this entry may be the only way to get it back.
+        let is_moved = |view: &GoneView| {
+            moving_ops.contains(&view.removal) && other_album_with(albums, album, &view.image.hash).is_some()
+        };
+        let (moved, removed) = gone.into_iter().partition(is_moved);
+        AlbumTrash { album, removed, moved, removal_ids, earlier_edit_count }
+    }
+
+    fn lines(&self, node: &Snapshot, wants_moved: bool) -> Vec<Line<'_>> {
+        let views = if wants_moved { &self.moved } else { &self.removed };
+        let removals: BTreeSet<HeaderHash> = views.iter().map(|view| view.removal).collect();
+        let times = arrival_times(node.db(), self.album.id(), removals.iter().map(|op| op.hex()).collect());
+
+        let mut lines = Vec::new();
+        for view in views {
+            let (removal, removed) =
+                (self.removal_ids[&view.removal].clone(), times.get(&view.removal.hex()).cloned());
+            lines.push(Line { album: self.album.id(), view, removal, removed });
+        }
+        lines
+    }
+
+    /// Each photo keeps its position in the list.
+    fn describe(
+        &self,
+        node: &Snapshot,
+        albums: &[&Album],
+        listed: Vec<(usize, Vec<Line<'_>>)>,
+    ) -> Vec<(usize, TrashedPhoto)> {
+        let album = self.album;
+        let removers = Removers::new(node, album);
+        let may_write = rights::require_role(node, album, Role::Contributor).is_ok();
+        let in_trash: BTreeMap<BlobHash, &GoneView> =
+            self.removed.iter().chain(&self.moved).map(|view| (view.image.hash, view)).collect();
+
+        let hashes: Vec<String> = listed.iter().map(|(_, lines)| lines[0].view.image.hash.hex()).collect();
+        let wanted: BTreeSet<&str> = hashes.iter().map(String::as_str).collect();
+        let overruled = OverruledWork::in_trash(node, album, &wanted);
+
+        let mut photos = Vec::new();
+        for ((position, lines), hash) in listed.into_iter().zip(hashes) {
+            let Line { view, removal, removed, .. } = &lines[0];
+            let together = lines.iter().filter(|line| line.removal == *removal);
+            let mut album_ids: Vec<String> = together.map(|line| line.album.hex()).collect();
+            album_ids.dedup();
+
+            let source = view.image.version.as_ref().map(|version| version.source);
+            let photo = TrashedPhoto {
+                album_ids,
+                removals: lines.iter().map(|line| line.removal.clone()).collect(),
+                name: commands_core::selection::image_choice::shown_name_of_removed(album, view),
+                is_edit: source.is_some(),
+                edit_of: source.and_then(|source| name_of_original(album, &in_trash, source)),
+                removed_by: removers.name(view),
+                removed: removed.clone(),
+                shown_in: other_album_with(albums, album, &view.image.hash),
+                work_by: overruled.iter().find(|work| work.hash == hash).map(|work| work.user.clone()),
+                may_restore: may_write && rights::may_restore(node, album, view),
+                hash,
+            };
+            photos.push((position, photo));
+        }
+        photos
+    }
+
+    fn summary(&self, node: &Snapshot) -> TrashOfAlbum {
+        let album = self.album;
+        TrashOfAlbum {
+            id: album.id().hex(),
+            name: album.name().to_owned(),
+            removed: photo_count(&self.removed),
+            moved: photo_count(&self.moved),
+            earlier_edits: self.earlier_edit_count as u64,
+            expires_after: album.expiries().pop().map(|(_, after_ms)| after_ms / 1000),
+            last_purge: album.purges().iter().map(|purge| purge.at).max().map(rfc3339),
+            deletion: own_deletion(node, album),
+        }
+    }
+}
+
+fn albums_here(node: &Snapshot) -> Vec<&Album> {
+    let is_here = |album: &&Album| {
+        album.has_genesis()
+            && node.entered_albums.contains(&album.id())
+            && !node::albums::has_quit(node, &album.id())
+    };
+    let mut albums: Vec<&Album> = node.engine.albums().filter(is_here).collect();
+    albums.sort_by_key(|album| album.name());
+    albums
+}
+
+/// The name of an album besides `own` that shows the file.
+fn other_album_with(albums: &[&Album], own: &Album, file: &BlobHash) -> Option<String> {
+    let mut others = albums.iter().filter(|album| album.id() != own.id());
+    let showing = others.find(|album| album.glances_of(file).next().is_some() && !album.is_deleted())?;
+    Some(showing.name().to_owned())
+}
+
+/// The name of the photo at the beginning of a chain of edits.
+fn name_of_original(
+    album: &Album,
+    in_trash: &BTreeMap<BlobHash, &GoneView>,
+    mut file: BlobHash,
+) -> Option<String> {
+    for _ in 0..EDIT_CHAIN_MAX {
+        let image = match album.images_of_blob(&file).pop() {
+            Some(view) => view.image,
+            None => in_trash.get(&file)?.image.clone(),
+        };
+        match image.version {
+            Some(version) => file = version.source,
+            None => return Some(image.name),
+        }
+    }
+    None
+}
+
+/// The id of the command by which this user has deleted the album, if they can undo it.
+fn own_deletion(node: &Snapshot, album: &Album) -> Option<String> {
+    if !album.is_deleted() || album.owner() != node.user() {
+        return None;
+    }
+
+    // In a deleted album, `undo` accepts nothing but the deletion.
+    let can_be_undone = |id: &String| {
+        let undo = Undo { album: Some(album.id().hex()), command: Some(id.clone()) };
+        undo.plan(node).is_ok()
+    };
+    let own_commands = album.history().filter(|command| Some(command.user) == node.user());
+    own_commands.take(COMMANDS_AFTER_DELETION_MAX).map(|command| command.id.hex()).find(can_be_undone)
+}
+
+impl Show for TrashContents {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        let row = |photo: &TrashedPhoto| {
+            let albums = self.albums.iter().filter(|album| photo.album_ids.contains(&album.id));
+            let names: Vec<String> = albums.map(|album| album.name.clone()).collect();
+            vec![
+                left(shorten(&photo.name, IMAGE_NAME_COLUMNS)),
+                left(format!("removed by {}", shorten(&photo.removed_by, USER_NAME_COLUMNS))),
+                left(shorten(&names.join(", "), IMAGE_NAME_COLUMNS)),
+            ]
+        };
+        let out = lay_out_rows("", &self.photos.iter().map(row).collect::<Vec<_>>());
+        let notes = if self.removed == 0 { "the trash is empty\n" } else { "" };
+        Page { out, notes: notes.to_owned(), next: None }
+    }
+}
