@@ -1,5 +1,5 @@
 //! `calotype fsck`: checks the home (the folder with the user's account and albums) for damaged files, and repairs what it can.
-//! If a node runs in the home, it does the work; else `node::check` does. This file shows the progress, and turns damage into a
+//! If a node runs in the home, it does the work; else `node::integrity::fsck` does. This file shows the progress, and turns damage into a
 //! failure. The homes of a household are checked one after the other.
 
 use std::path::PathBuf;
@@ -69,12 +69,17 @@ async fn check_home(home: PathBuf, ui: &Ui) -> Result<(CheckedHome, Option<Failu
     let meter_ui = ui.clone();
     let check_here = move || -> Result<_> {
         let mut meter = Meter::new(&meter_ui);
-        let (report, rescue) = node::integrity::fsck::check_and_rescue(&home, LOCK_WAIT, &mut |so_far| {
-            meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
-            // The check goes on.
-            true
-        })?;
-        let missing_originals = missing::in_resting_home(&home, LOCK_WAIT)?;
+        let (report, rescue) = node::integrity::fsck::check_and_rescue(
+            &home,
+            &cli::node_features(),
+            LOCK_WAIT,
+            &mut |so_far| {
+                meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
+                // The check goes on.
+                true
+            },
+        )?;
+        let missing_originals = missing::in_resting_home(&home, &cli::node_features(), LOCK_WAIT)?;
         Ok(CheckedHome { report, missing_originals, rescue, household: Vec::new() })
     };
 

@@ -20,7 +20,7 @@ fn checked_folders() -> Vec<String> {
 const ALLOWED: [(&str, &str); 2] = [
     ("crates/sync/node/src/custody", ""),
     // A vault has to know what is left to send.
-    ("crates/sync/node/src/vaults", ".holds("),
+    ("crates/features/vaults/sync/src", ".holds("),
 ];
 
 #[test]

@@ -1,6 +1,6 @@
 //! Addresses as providers show them, and fingerprints as people copy them. Nothing here opens a connection.
 
-use node::vaults::Place;
+use remote::Place;
 use remote::{Address, Credentials, Fingerprint};
 
 const R2: &str = "s3://photos/all?endpoint=https://a1.r2.cloudflarestorage.com&region=auto";

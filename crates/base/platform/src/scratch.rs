@@ -16,3 +16,9 @@ pub fn remove_file(path: impl AsRef<Path>) -> io::Result<()> {
 pub fn remove_folder(path: impl AsRef<Path>) -> io::Result<()> {
     crate::disk::remove_folder(path)
 }
+
+/// The endings that sync programs and browsers give a file until all of it has come, in small letters. `tacitpart` is FolderSync's.
+pub const TEMPORARY_ENDINGS: [&str; 13] = [
+    "tmp", "temp", "part", "partial", "filepart", "tacitpart", "download", "crdownload", "crswap",
+    "opdownload", "!sync", "!qb", "!ut",
+];

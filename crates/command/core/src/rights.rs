@@ -46,7 +46,7 @@ pub fn require_role_even_if_deleted(node: &Snapshot, album: &Album, needed_role:
     if let Some(failure) = removal_in_album(node, album) {
         return Err(failure);
     }
-    if node.handle.vaults.awaited_link(album, &me).is_some() {
+    if node.handle.features.awaited_link(album, &me).is_some() {
         let why = "you are not let in yet: that happens automatically when a curator has been online";
         return Err(Failure::new(Code::Denied, why, "\0/sync looks for it"));
     }
@@ -231,6 +231,6 @@ pub fn describe_role(role: &str) -> &'static str {
 
 /// Whether the user waits to be let in by a link that allows adding.
 pub fn will_contribute(node: &Node, album: &Album) -> bool {
-    let link = node.user().and_then(|me| node.handle.vaults.awaited_link(album, &me));
+    let link = node.user().and_then(|me| node.handle.features.awaited_link(album, &me));
     link.is_some_and(|link| link.stated.fact.role >= Role::Contributor)
 }

@@ -28,7 +28,7 @@
 //! | deleting images for good | [`purge`] |
 //! | importing and listing images | `images`: `import`, `library`, `view`; `strip_gps` |
 //! | files that belong together; their order by date | [`stacks`]; [`timeline`] |
-//! | searching, places and duplicates | [`find`](mod@crate::find) |
+//! | searching, places and duplicates | [`find`](mod@search_index) |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report; how background jobs are doing; homes on one computer | `health`: `diagnose`; `jobs`; `computers` |
 //! | small types and functions that many folders need | `common` |
@@ -61,16 +61,14 @@
 pub mod access;
 pub mod account;
 pub mod albums;
-mod background;
-pub mod backup;
 mod carried;
 pub mod common;
 mod config;
 pub mod control;
 pub mod custody;
 pub mod discovery;
-mod file_check;
-pub mod find;
+pub mod feature;
+pub mod file_check;
 pub mod health;
 pub mod household;
 pub mod images;
@@ -80,6 +78,7 @@ pub mod keep;
 pub mod loading;
 pub mod news;
 pub mod overruled;
+pub mod photos;
 pub mod purge;
 pub mod run;
 pub mod stacks;
@@ -91,7 +90,6 @@ pub mod succession;
 pub mod swarm;
 pub mod timeline;
 pub mod together;
-pub mod vaults;
 pub mod verify;
 
 use messages::{Code, Failure};
@@ -103,7 +101,6 @@ pub use access::blocked_devices::set_device_blocked;
 pub use account::signing_in::{SignedOut, begin_account, confirm_account, forget_account, sign_in, sign_out};
 pub use account::{EMBEDDED, account_central, account_device_name, has_account};
 pub use albums::entering::{keep_album, note_seen};
-pub use background::BackgroundTask;
 pub use common::ProgressSender;
 pub use common::RESTART_ADVICE;
 pub use config::{CentralChoice, Config, StartChoices, strategy_name};
@@ -111,7 +108,6 @@ pub use control::socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,
 };
 pub use control::{Requests, Sockets};
-pub use integrity::fsck::check;
 pub use platform::machine::firewall;
 pub use startup::{RunningNode, prepare_home, start};
 pub use strip_gps::StripGps;
@@ -120,7 +116,7 @@ pub use strip_gps::StripGps;
 const ANY_PORT: u16 = 0;
 
 /// The failure if a home cannot be opened.
-fn explain_home_error(error: &HomeError) -> Failure {
+pub fn explain_home_error(error: &HomeError) -> Failure {
     let (code, hint) = match error {
         HomeError::Busy { .. } => (Code::Busy, "stop that process, or use another --home"),
         HomeError::InUseElsewhere { .. } => (
@@ -160,7 +156,7 @@ fn without_duplicates<T: PartialEq>(elements: impl IntoIterator<Item = T>) -> Ve
 }
 
 /// Random bytes that nobody can guess.
-fn random_bytes<const N: usize>() -> [u8; N] {
+pub fn random_bytes<const N: usize>() -> [u8; N] {
     let mut bytes = [0; N];
     rand::rngs::OsRng.fill_bytes(&mut bytes);
     bytes

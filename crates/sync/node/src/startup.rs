@@ -12,7 +12,7 @@ use std::time::Duration;
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use net::Net;
-use platform::tasks::{boxed, spawn};
+use platform::tasks::spawn;
 use store::{Blobs, Db, Home};
 use tokio::sync::watch;
 use tokio::task::{JoinHandle, JoinSet};
@@ -21,7 +21,6 @@ use tokio_util::task::TaskTracker;
 
 use crate::account::Account;
 use crate::account::signing_in::sign_in;
-use crate::background::{self, BackgroundTask, keep_running};
 use crate::common::blocking;
 use crate::config::{Config, StartChoices};
 use crate::control::socket_folders;
@@ -30,6 +29,7 @@ use crate::discovery::central_choice::settle_centrals;
 use crate::discovery::internet::Internet;
 use crate::discovery::internet::open_port::{self, RouterSettings};
 use crate::discovery::{central, lan, more_centrals, networks};
+use crate::feature::{self, Features, LoadFeature, keep_running, traced};
 use crate::integrity::incarnation::load_incarnation;
 use crate::loading::{OneAlbum, WholeHome, load_rest_when_needed};
 use crate::run::watchdog;
@@ -45,7 +45,7 @@ const LAST_REQUESTS_TIMEOUT: Duration = Duration::from_secs(2);
 /// [`RunningNode::stop`] promises.
 const NODE_END_TIMEOUT: Duration = Duration::from_millis(2500);
 
-/// Opens the home and starts the node, with the background tasks of the features; returns once it can serve. With `need`, the
+/// Opens the home and starts the node, with these features; returns once it can serve. With `need`, the
 /// other albums may be loaded only when something asks for them.
 /// Fails: `usage` (the home is a file), `busy` (another node, with its pid), `denied` (not this user's home), `disk_full`,
 /// `damaged`. A central that cannot be reached is no failure, since a node works without one.
@@ -53,25 +53,34 @@ pub async fn start<R: Requests>(
     config: Config,
     choices: StartChoices,
     need: Option<OneAlbum>,
-    tasks: Vec<BackgroundTask>,
+    features: Vec<LoadFeature>,
 ) -> Result<RunningNode, Failure> {
     let serve: Serve = |sockets, listeners, handle, requests| {
         spawn(control::serve::<R>(sockets, listeners, handle, requests))
     };
     platform::process::return_large_blocks();
-    boxed_start(config, choices, need, tasks, serve).await
+    boxed_start(config, choices, need, Plugins { features, serve, runs_all_tasks: true }).await
 }
 
 impl Handle {
-    /// Starts the node of another home, which takes the same requests as this one. It gets no background tasks of features.
+    /// Starts the node of another home, which takes the same requests as this one. Of the features' tasks it runs only the
+    /// services.
     pub async fn start_another(&self, config: Config, choices: StartChoices) -> Result<RunningNode, Failure> {
         let serve = self.serve.expect("the start gives it to the handle that commands get");
-        boxed_start(config, choices, None, Vec::new(), serve).await
+        let features = self.features.loaders().to_vec();
+        boxed_start(config, choices, None, Plugins { features, serve, runs_all_tasks: false }).await
     }
 }
 
 /// Starts the task that serves the control socket.
 pub(crate) type Serve = fn(Sockets, control::NewListeners, Handle, TaskTracker) -> JoinHandle<()>;
+
+/// What the program adds to a node.
+struct Plugins {
+    features: Vec<LoadFeature>,
+    serve: Serve,
+    runs_all_tasks: bool,
+}
 
 /// Without a type parameter and behind a box, the node's tasks are compiled in this crate, and not again in each that starts one.
 #[inline(never)]
@@ -79,22 +88,22 @@ fn boxed_start(
     config: Config,
     choices: StartChoices,
     need: Option<OneAlbum>,
-    tasks: Vec<BackgroundTask>,
-    serve: Serve,
+    plugins: Plugins,
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode, Failure>> + Send>> {
-    Box::pin(start_node(config, choices, need, tasks, serve))
+    Box::pin(start_node(config, choices, need, plugins))
 }
 
 async fn start_node(
     mut config: Config,
     choices: StartChoices,
     need: Option<OneAlbum>,
-    tasks: Vec<BackgroundTask>,
-    serve: Serve,
+    plugins: Plugins,
 ) -> Result<RunningNode, Failure> {
+    let Plugins { features, serve, runs_all_tasks } = plugins;
+
     // 1. Open what is on the disk.
     let home = open_home(config.home.clone(), config.lock_wait).await?;
-    crate::backup::refuse_unfinished_restore(&home)?;
+    crate::loading::restored::refuse_unfinished_restore(&home)?;
     let (db, recovered) =
         Db::open(&home).map_err(|error| error.failure_of("cannot open the home's database"))?;
     tracing::debug!(wal_bytes = recovered.wal_bytes, "database open");
@@ -115,7 +124,9 @@ async fn start_node(
     let unused_central = settle_centrals(&db, &mut config, account.as_ref(), choices)?;
     let is_logged_out = db.get("node", b"logged-out").ok().flatten().is_some();
     let seed = random_bytes();
-    let parts = NodeParts { home: home.clone(), db, blobs: blob_store, config, account, incarnation, seed };
+    let features = Features::load(&features, &home, &db);
+    let parts =
+        NodeParts { home: home.clone(), db, blobs: blob_store, config, account, incarnation, features, seed };
     let (mut node, input_queues) = Node::new(parts);
     node.lan_address = choices.lan_address;
     if node.lan_address_if_allowed().is_some() {
@@ -132,11 +143,11 @@ async fn start_node(
     let (result_sender, loop_result) = watch::channel(None);
     let (runtime_beat, loop_beat) = (Heartbeat::default(), Heartbeat::default());
     let loop_beat_to_end = loop_beat.clone();
-    let node_task = spawn(async move {
+    let node_task = spawn(traced("loop", async move {
         let result = node.run(input_queues).await;
         loop_beat_to_end.end();
         let _ = result_sender.send(Some(result));
-    });
+    }));
     let watched = vec![("the runtime", runtime_beat.clone()), ("the node", loop_beat.clone())];
     let watchdog = Watchdog::start(watchdog_pace, watched, watchdog::end_process).map_err(|error| {
         let message = format!("no thread for the watchdog: {error}");
@@ -155,14 +166,15 @@ async fn start_node(
     };
     let requests = TaskTracker::new();
     let serving = serve(sockets.clone(), new_listeners, handle.clone(), requests.clone());
-    let central = spawn(central::run(handle.clone()));
-    let lan = spawn(lan::run(handle.clone()));
-    let more_centrals = spawn(more_centrals::run(handle.clone()));
-    let networks = spawn(networks::watch(handle.clone()));
+    let central = spawn(traced("central", central::run(handle.clone())));
+    let lan = spawn(traced("lan", lan::run(handle.clone())));
+    let more_centrals = spawn(traced("more centrals", more_centrals::run(handle.clone())));
+    let networks = spawn(traced("networks", networks::watch(handle.clone())));
     let stop_mapping = CancellationToken::new();
-    let mapping_task = spawn(open_port::keep_mapping(handle.clone(), stop_mapping.clone()));
+    let mapping_task =
+        spawn(traced("port mapping", open_port::keep_mapping(handle.clone(), stop_mapping.clone())));
     let peer_address = handle.with(|node| node.net.as_ref().map(Net::local_addr)).await?;
-    let features = background::start(handle.clone(), tasks).await;
+    let features = if runs_all_tasks { feature::start_tasks(handle.clone()).await } else { spawn(async {}) };
     Ok(RunningNode {
         home,
         control_socket,
@@ -191,21 +203,18 @@ pub(crate) async fn start_chores(handle: &Handle, _: WholeHome) -> Result<JoinSe
     crate::purge::sweep(handle).await;
 
     let mut chores = JoinSet::new();
-    chores.spawn(boxed(crate::purge::run(handle.clone())));
-    chores.spawn(boxed(crate::albums::run(handle.clone())));
-    chores.spawn(boxed(blobs::find_parts(handle.clone())));
-    chores.spawn(boxed(crate::keep::start(handle.clone()).await));
-    chores.spawn(boxed(crate::vaults::start(handle.clone()).await?));
-    chores.spawn(boxed(crate::vaults::keep_searching(handle.clone())));
-    chores.spawn(boxed(version_audit::run(handle.clone())));
-    chores.spawn(boxed(crate::household::run(handle.clone())));
-    chores.spawn(boxed(crate::account::revoke_ops::run(handle.clone())));
-    chores.spawn(boxed(crate::file_check::run(handle.clone())));
-    chores.spawn(boxed(crate::find::run(handle.clone())));
-    chores.spawn(boxed(crate::carried::run(handle.clone())));
-    chores.spawn(boxed(crate::images::poster::run(handle.clone())));
-    chores.spawn(boxed(invitations::hosting::run(handle.clone())));
-    chores.spawn(boxed(crate::verify::self_test::run_ahead(handle.clone())));
+    chores.spawn(traced("purge", crate::purge::run(handle.clone())));
+    chores.spawn(traced("albums", crate::albums::run(handle.clone())));
+    chores.spawn(traced("begun downloads", blobs::find_parts(handle.clone())));
+    chores.spawn(traced("keep", crate::keep::start(handle.clone()).await));
+    feature::start_services(handle, &mut chores).await?;
+    chores.spawn(traced("audit", version_audit::run(handle.clone())));
+    chores.spawn(traced("household", crate::household::run(handle.clone())));
+    chores.spawn(traced("revocations", crate::account::revoke_ops::run(handle.clone())));
+    chores.spawn(traced("file check", crate::file_check::run(handle.clone())));
+    chores.spawn(traced("carried facts", crate::carried::run(handle.clone())));
+    chores.spawn(traced("invitations", invitations::hosting::run(handle.clone())));
+    chores.spawn(traced("self-test", crate::verify::self_test::run_ahead(handle.clone())));
     Ok(chores)
 }
 

@@ -9,6 +9,7 @@ pub mod http;
 mod key_table;
 mod nextcloud;
 pub mod ntfy;
+mod place;
 mod server;
 mod silence;
 pub mod web;
@@ -22,6 +23,7 @@ use std::time::{Duration, SystemTime};
 
 pub use hyper::body::Bytes;
 use messages::{Code, Failure};
+pub use place::Place;
 
 pub use address::Address;
 pub use credentials::Credentials;

@@ -6,7 +6,7 @@
 pub use messages::*;
 
 // Parts of replies that the node fills in.
-pub use node::images::import::FailedFile;
+pub use album_import::FailedFile;
 pub use node::images::view::{CommentEntry, ImageEntry, Rating};
 
 // The requests and replies of all commands that doors name, and the parts

@@ -7,6 +7,7 @@
 use std::time::{Duration, Instant};
 
 use tokio_util::task::AbortOnDropHandle;
+use vault_sync::HasVaults as _;
 
 use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
 use crate::cli::ParsedLine;
@@ -317,7 +318,7 @@ async fn start_node_for(
         let running =
             crate::registry::start(settings.node_config(lock_wait), settings.start_choices(), need).await?;
         running.use_router(settings.router());
-        running.handle().vaults.use_settings(settings.for_vaults());
+        running.handle().vaults().use_settings(vaults_commands::kept_settings::home_settings(settings));
         Ok(running)
     });
     if let Some(computer) =

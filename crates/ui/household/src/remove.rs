@@ -235,7 +235,7 @@ fn delete_home(
     let gallery = GalleryFolder::of_home(&person.path);
     for connection in entries_of(&gallery.path("connections"))? {
         let id = connection.file_name().unwrap_or_default().to_string_lossy();
-        count += move_files(&gallery.tree(&id).files(), &target("from phones"))?;
+        count += move_files(&dav::TreeFolder(gallery.connection(&id)).files(), &target("from phones"))?;
     }
 
     // A home that is half deleted must not be started, so it loses its name first.

@@ -1,7 +1,7 @@
 //! The step of `calotype demo` in which alice and bob are never on together, and meet only in a vault.
 
 use cli::api::{AddVault, Result, Sync};
-use node::vaults::Place;
+use remote::Place;
 use remote::{Address, Credentials, Options, Store};
 
 use super::comparing::compare_albums;

@@ -25,13 +25,13 @@ use self::tree::{Findings, Tree};
 use self::waiting::WaitingFiles;
 use super::folder_job::FolderJob;
 use super::perform::CommandError;
+use album_import::{Exclusions, count_left_out_pictures};
 use cli::api::{Failure, FindWatchedAlbum, Result, WatchedAlbum, WatchedFolder};
 use cli::control::Control;
 use cli::host::run_blocking;
 use cli::ui::Ui;
 use crdt::id::AlbumId;
 use node::health::jobs::JobKind;
-use node::images::import::{Exclusions, count_left_out_pictures};
 
 /// The time between two looks while pictures are arriving.
 const BUSY_INTERVAL: Duration = Duration::from_secs(2);

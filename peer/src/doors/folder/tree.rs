@@ -14,8 +14,8 @@ use std::ops::Bound;
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant, SystemTime};
 
+use album_import::{FolderEntry, FoundPath};
 use cli::api::{Code, Failure};
-use node::images::import::{self, FolderEntry, FoundPath};
 
 /// How many names one look lists in turn, on average. This limits the cost of a quiet folder, whatever its size.
 const NAMES_PER_LOOK: usize = 1_000;
@@ -162,7 +162,7 @@ impl Tree {
     pub(super) fn error(&self) -> Option<Failure> {
         // Only the administrator may read `lost+found`, and nobody puts photos there.
         let is_of_system =
-            |path: &Path| path != self.top && path.file_name().is_some_and(import::is_left_by_system);
+            |path: &Path| path != self.top && path.file_name().is_some_and(album_import::is_left_by_system);
 
         let mut folders = self.folders.iter().filter(|(path, _)| !is_of_system(path));
         folders.find_map(|(_, folder)| folder.error.clone())
@@ -300,7 +300,7 @@ impl Folder {
         if is_top {
             // Another disk may have been mounted or linked here.
             self.true_path = without_links(path);
-            if let Some(refusal) = import::refusal_of_folder(path) {
+            if let Some(refusal) = album_import::refusal_of_folder(path) {
                 return Err(Failure::new(refusal.code, refusal.message, refusal.hint));
             }
         }
@@ -341,8 +341,12 @@ impl Folder {
         }
 
         let path = found.path();
-        let judged =
-            import::judge_entry(path.clone(), metadata.map(Metadata::file_type), &self.true_path, self.depth);
+        let judged = album_import::judge_entry(
+            path.clone(),
+            metadata.map(Metadata::file_type),
+            &self.true_path,
+            self.depth,
+        );
         let kind = Kind::of(judged);
 
         let entry = Entry { state, kind: kind.clone(), listing: self.listing_count };
@@ -399,7 +403,7 @@ impl Kind {
 
         // A link to a folder leaves nothing out that lies in the watched folder.
         let is_link_to_folder = path.is_symlink() && path.is_dir();
-        let picture_count = if is_link_to_folder { 0 } else { import::count_left_out_pictures(&path) };
+        let picture_count = if is_link_to_folder { 0 } else { album_import::count_left_out_pictures(&path) };
         Kind::LeftOut(LeftOut { reason, picture_count })
     }
 

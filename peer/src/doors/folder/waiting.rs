@@ -5,7 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
-use node::images::library::{is_in_export, lacks_apple_list};
+use album_import::library::{is_in_export, lacks_apple_list};
 
 use super::tree::FileState;
 

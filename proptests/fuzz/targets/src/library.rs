@@ -7,9 +7,9 @@ use std::io::{Cursor, Write as _};
 use std::path::{Component, Path};
 use std::sync::Arc;
 
+use album_import::library::{Archives, SentFolders, Surroundings, WordsReader};
+use album_import::{FoundPath, find_files};
 use metadata::{Words, write_xmp};
-use node::images::import::{FoundPath, find_files};
-use node::images::library::{Archives, SentFolders, Surroundings, WordsReader};
 use zip::CompressionMethod;
 use zip::write::SimpleFileOptions;
 

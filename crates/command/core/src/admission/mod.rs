@@ -18,7 +18,7 @@ mod places;
 mod rule;
 mod sharing;
 
-use node::vaults::open_seats;
+use node::invitations::links::open_seats;
 
 pub use self::places::Twin;
 pub use self::rule::{AlbumChoice, Way};

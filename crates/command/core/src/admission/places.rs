@@ -1,7 +1,7 @@
 //! Applies the setting `strip_gps` to files that are stored already. A file without its place has another hash, and is called the
 //! *twin* of the file that it was made of.
 
-use node::images::import::StrippedFile;
+use node::images::stripping::StrippedFile;
 
 use crate::arrivals::Arrival;
 use crate::prelude::*;

@@ -7,7 +7,7 @@ use crate::arrivals::Arrival;
 use crate::command::asking::require_yes_to;
 use crate::prelude::*;
 use crate::reveals::Doubt;
-use crate::selection::camera_facts;
+use crate::selection::finder::Finder;
 
 /// For whoever is to get an album's originals. It asks if the user's photos there have places, although `strip_gps` is on.
 pub async fn require_yes_to_places(
@@ -28,8 +28,8 @@ pub async fn require_yes_to_places(
     // The command itself reports a wrong album.
     let Some((id, album, photos)) = node.read_snapshot(list_own_photos).await? else { return Ok(()) };
 
-    let facts = camera_facts::read(node, id, &photos, progress_sender).await;
-    let with_places = photos.into_iter().zip(facts).filter(|(_, facts)| facts.position.is_some());
+    let have_positions = Finder::of(node).have_positions(node, id, &photos, progress_sender).await;
+    let with_places = photos.into_iter().zip(have_positions).filter(|(_, has_position)| *has_position);
     let names: Vec<String> = with_places.map(|(photo, _)| photo.name).collect();
     if names.is_empty() {
         return Ok(());

@@ -31,3 +31,8 @@ pub fn refusal(what: &str, error: &NameError) -> Failure {
         _ => Failure::new(Code::Usage, format!("the {what} is empty"), "write something"),
     }
 }
+
+/// Checks a caption, a comment or a description, which `what` says; returns it in normal form.
+pub fn checked_words(what: &str, text: &str) -> Result<String> {
+    note::words(text).map_err(|error| refusal(what, &error))
+}

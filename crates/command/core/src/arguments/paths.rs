@@ -174,7 +174,7 @@ fn entries_matching(folder: &Path, pattern: &str) -> Vec<PathBuf> {
     let Ok(pattern) = glob::Pattern::new(pattern) else { return Vec::new() };
     let options = glob::MatchOptions { require_literal_leading_dot: true, ..glob::MatchOptions::default() };
     let entries = std::fs::read_dir(folder).into_iter().flatten().flatten();
-    let fits = |name: &OsStr| pattern.matches_with(&node::images::import::name_as_text(name), options);
+    let fits = |name: &OsStr| pattern.matches_with(&node::images::name_text::name_as_text(name), options);
     entries.filter(|entry| fits(&entry.file_name())).map(|entry| entry.path()).collect()
 }
 

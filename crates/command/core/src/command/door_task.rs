@@ -124,7 +124,7 @@ pub enum PasswordCommand {
     Recover {
         user: String,
         words: RecoveryWordsSource,
-        vault: Option<Box<node::vaults::Place>>,
+        vault: Option<Box<remote::Place>>,
         /// That of the certificate of the vault's server (`--fingerprint`).
         fingerprint: Option<String>,
     },

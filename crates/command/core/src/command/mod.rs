@@ -36,7 +36,7 @@ pub use self::question::{Consent, Otherwise, Question, unanswered};
 pub use self::reply::reply_forms;
 pub use self::reply::{Form, PartlyDone, Reply, ReplyType, Show};
 pub use self::request::{Agreed, Request, SentRequest};
-pub use self::table::{AlbumInHints, Entry, Group, RequestEntry, Typed, TypedEntry, Words};
+pub use self::table::{AlbumInHints, Entry, FeatureEntry, Group, RequestEntry, Typed, TypedEntry, Words};
 pub use self::table::{asks_as_typed, asks_in_album};
 pub use self::warnings::{AudienceChange, Onlooker, StillShown, Warnings, WrongExtension};
 use crate::arguments::context::Layout;

@@ -1,4 +1,4 @@
-//! A line in the table of commands. Each crate of commands has such a table, and the crate `commands` joins them.
+//! A line in the table of commands. Each crate of commands has such a table, and the crate `cli` joins them.
 //!
 //! An [`Entry`] has plain functions in place of a type, so that one list can hold all commands.
 
@@ -112,6 +112,14 @@ pub struct RequestEntry {
     /// Reads the request's fields, which are a JSON object.
     pub read: fn(&[u8]) -> serde_json::Result<Request>,
     pub reply_forms: fn() -> Vec<Form>,
+}
+
+/// All that a feature adds to the program. The crate `cli` has the list of these.
+pub struct FeatureEntry {
+    /// Its parts that run in the node, if it has tasks or state.
+    pub in_node: &'static [node::feature::LoadFeature],
+    /// Within a group, the help lists them in this order.
+    pub commands: &'static [Entry],
 }
 
 /// A typed command, a request, or both.

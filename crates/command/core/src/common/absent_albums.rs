@@ -1,7 +1,6 @@
 //! What replies say about the user's albums that this computer lacks. `node::albums::Inventory` decides which those are.
 
 use node::albums::{Gap, Inventory};
-use node::vaults::{Effort, search_for_own_albums};
 
 use crate::prelude::*;
 
@@ -115,7 +114,9 @@ impl AbsentAlbum {
 
 /// Gives a node that has just started a moment to find the user's further albums in its vaults.
 pub async fn search_vaults_briefly(node: &Handle) {
-    search_for_own_albums(node, Effort::IfDue, SEARCH_WAIT).await;
+    for courier in node.features.couriers() {
+        courier.search_for_albums(node, SEARCH_WAIT).await;
+    }
 }
 
 async fn ask_central_if_starting(node: &Handle) -> Result<()> {

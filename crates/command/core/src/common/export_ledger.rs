@@ -8,7 +8,7 @@ use platform::disk::{self, Readers, Synced};
 
 use crate::prelude::*;
 
-pub const LEDGER_NAME: &str = node::images::import::FOLLOW_LEDGER;
+pub const LEDGER_NAME: &str = node::custody::further::FOLLOW_LEDGER;
 /// Enough for a million files.
 const BYTES_MAX: u64 = 256 << 20;
 

@@ -14,7 +14,6 @@ pub mod open_purges;
 pub mod password;
 pub mod persons_report;
 pub mod recoverable;
-pub mod rehearsed;
 pub mod removals;
 pub mod safety;
 pub mod shut_out_receipt;

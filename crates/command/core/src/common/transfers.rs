@@ -184,7 +184,7 @@ pub async fn download(
     name: &str,
     progress_sender: &ProgressSender,
 ) -> Result<bool> {
-    node.vaults.loaded().await?;
+    node.features.copy_places_loaded().await?;
     let has_room = Box::pin(keep::borrow(node, blobs.clone())).await?;
     let (began, mut last_change) = (Instant::now(), None);
     // The missing bytes, if any of them may come.

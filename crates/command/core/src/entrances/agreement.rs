@@ -1,7 +1,7 @@
 //! Reads from an album who would get the files of a phone or a folder, and holds these files back until the user has agreed to them
 //! all. `recipient.rs` has the rule.
 
-use node::vaults::{LinkState, links_of, open_seats, seats_of_own_codes};
+use node::invitations::links::{LinkState, links_of, open_seats, seats_of_own_codes};
 
 use super::audience::{AlbumAudience, NAMED_MAX, other_members};
 use super::phone_notes::{

@@ -33,8 +33,8 @@ impl GalleryFolder {
     }
 
     /// Where the files of the connection with this id are.
-    pub fn tree(&self, id: &str) -> dav::TreeFolder {
-        dav::TreeFolder(self.path("connections").join(id))
+    pub fn connection(&self, id: &str) -> PathBuf {
+        self.path("connections").join(id)
     }
 
     /// The text of the record; empty if there is none.

@@ -14,7 +14,7 @@
 use crdt::id::{InviteId, PublicKey};
 use crdt::note::{Field, Note, NoteView};
 use node::account::program_versions::asks_about_phones;
-use node::vaults::seats_of_own_codes;
+use node::invitations::links::seats_of_own_codes;
 
 use super::Agreement;
 use crate::changes::link_notes::{SET_UP_FOR_PHONES, UNHEARD};

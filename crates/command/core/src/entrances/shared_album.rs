@@ -31,3 +31,36 @@ pub fn require_right(node: &Snapshot, album: &Album) -> Result<()> {
     }
     rights::require_role(node, album, Role::Contributor)
 }
+
+/// How many bytes the guests of a link may send, unless its maker says otherwise.
+pub const GUEST_BYTES_DEFAULT: u64 = 10_000_000_000;
+
+/// How many comments and hearts they may give. Each stays in the album's history for ever.
+pub const GUEST_COMMENTS_MAX: u32 = 10_000;
+
+/// An album that the user may show to outsiders.
+pub struct AlbumToShow {
+    pub id: String,
+    pub name: String,
+    /// Id of the user.
+    pub user: String,
+}
+
+impl AlbumToShow {
+    pub fn find(node: &Snapshot, label: Option<&str>) -> Result<Self> {
+        let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
+        let album = node.album(label)?;
+        require_right(node, album)?;
+        Ok(AlbumToShow { id: album.id().hex(), name: album.name().to_owned(), user: user.hex() })
+    }
+
+    pub async fn resolve(node: &Handle, label: Option<String>) -> Result<Self> {
+        node.with(move |node| Self::find(node, label.as_deref())).await?
+    }
+}
+
+/// `trip (grandma)`
+pub fn album_with_label(album: &str, label: Option<&str>) -> String {
+    let label = label.map(|label| format!(" ({})", shorten(label, IMAGE_NAME_COLUMNS)));
+    shorten(album, IMAGE_NAME_COLUMNS) + &label.unwrap_or_default()
+}

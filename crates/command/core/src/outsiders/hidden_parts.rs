@@ -12,7 +12,7 @@ use std::sync::OnceLock;
 use crdt::fact::{Image, Shape};
 use crdt::note::Field;
 use filters::edit::Edit;
-use node::find::photo::Photo;
+use node::photos::photo::Photo;
 use node::stacks;
 use node::stacks::boxes::{BoxedEdit, KnownBoxes, StackFile};
 

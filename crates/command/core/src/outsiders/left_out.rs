@@ -25,3 +25,11 @@ pub struct LeftOut {
     pub name: String,
     pub why: String,
 }
+
+pub fn names_by_reason(photos: &[LeftOut]) -> BTreeMap<&str, Vec<String>> {
+    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
+    for LeftOut { name, why } in photos {
+        names.entry(why).or_default().push(name.clone());
+    }
+    names
+}

@@ -15,6 +15,7 @@ pub mod left_out;
 mod mirroring;
 pub mod places;
 pub mod tags;
+pub mod talk;
 pub mod uncovering;
 
 use std::sync::Arc;

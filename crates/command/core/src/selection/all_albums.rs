@@ -6,9 +6,9 @@ use std::sync::Arc;
 
 use crdt::note::Field;
 use crdt::{DatedFile, ImageView};
-use node::find::photo::Photo;
-use node::find::{Scope, scope};
 use node::images::view::HoldingAlbum;
+use node::photos::photo::Photo;
+use node::photos::{Scope, scope};
 use node::stacks::{self, ShownVersion};
 use node::timeline::{self, Timeline};
 

@@ -4,10 +4,8 @@
 
 use std::sync::Arc;
 
-use node::find::index::Kind;
-use node::find::places::{self, Atlas};
-
 use super::all_albums::Meant;
+use super::finder::Finder;
 use crate::prelude::*;
 use crate::selection::select::{PlaceChoice, SelectFlags};
 
@@ -21,28 +19,14 @@ impl SelectFlags {
     ) -> Result<()> {
         if let Some(matching) = &mut self.matching {
             let meant = Meant::by(node, album.clone()).await?;
-            Box::pin(matching.look_up(node, &meant, progress_sender)).await?;
+            let found = Finder::of(node).matching(node, &meant, &matching.search, progress_sender).await?;
+            matching.found = Some(Arc::new(found));
         }
 
         let Some(PlaceChoice { name, files }) = &mut self.place else { return Ok(()) };
         let meant = Meant::by(node, album).await?;
-        let (name, (atlas, _)) = (name.clone(), read_atlas(node, &meant, progress_sender).await?);
-        *files = Some(Arc::new(blocking(move || atlas.files_at(&name)).await?));
+        let found = Finder::of(node).taken_at(node, &meant, name.clone(), progress_sender).await?;
+        *files = Some(Arc::new(found));
         Ok(())
     }
-}
-
-/// Where an album's files are, once all positions have been read that can be; and of how many files that is not known.
-/// Errors: `partial` if the user stops it, so that no command acts on a part of a place.
-pub async fn read_atlas(
-    node: &Handle,
-    meant: &Meant,
-    progress_sender: &ProgressSender,
-) -> Result<(Arc<Atlas>, u64)> {
-    let coverage = meant.scope.update_index(node, Kind::Camera, progress_sender).await?;
-    if coverage.stopped {
-        let hint = "run it again; it goes on where it was";
-        return Err(Failure::new(Code::Partial, "stopped while the photos' places were read", hint));
-    }
-    Ok((places::atlas(node, meant.scope.clone()).await?, coverage.waiting()))
 }

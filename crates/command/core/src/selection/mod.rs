@@ -3,8 +3,8 @@
 pub mod all_albums;
 pub mod at_place;
 pub mod by_words;
-pub mod camera_facts;
 pub mod entries;
+pub mod finder;
 pub mod image_choice;
 pub mod name_suffixes;
 pub mod page_image;

@@ -89,7 +89,7 @@ impl SettingChange {
     }
 
     /// A change that nobody has typed. `value` is TOML. `None` for an unknown key.
-    pub(super) fn of_file(file: &Path, key: &str, value: String) -> Option<Self> {
+    pub fn of_file(file: &Path, key: &str, value: String) -> Option<Self> {
         let setting = Settings::default().list_with(None).into_iter().find(|setting| setting.key == key)?;
 
         Some(Self {

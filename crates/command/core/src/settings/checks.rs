@@ -94,7 +94,7 @@ pub(super) fn check_dht_nodes(nodes: Vec<String>, origin: &Origin) -> Result<Vec
 }
 
 /// Reads a time such as `7d`; the failure says where a wrong one comes from.
-pub(super) fn parse_purge_delay(value: toml::Value, origin: &Origin) -> Result<std::time::Duration> {
+pub fn parse_purge_delay(value: toml::Value, origin: &Origin) -> Result<std::time::Duration> {
     let text = text_of(value);
     crate::arguments::period::parse(&text).map_err(|hint| {
         Failure::new(Code::Usage, format!("{text:?} is no time for purge_delay ({origin})"), hint)

@@ -78,7 +78,7 @@ impl ConfigFile {
 }
 
 /// The text of config.toml; empty if there is no such file.
-pub(super) fn read_text(path: &Path) -> Result<String> {
+pub fn read_text(path: &Path) -> Result<String> {
     match std::fs::read_to_string(path) {
         // UTF-16 without a byte-order mark reads as text with zeros in it.
         Ok(text) if text.contains('\0') => Err(not_utf_8(path)),

@@ -4,14 +4,13 @@
 //! that before config.toml, and that before the default. This file has the result and its uses: the list that `config show`
 //! prints, and the configuration of the node, which is the part of calotype that keeps the albums and talks to other members.
 
-mod change;
-mod checks;
-mod file;
+pub mod change;
+pub mod checks;
+pub mod file;
 mod folder_binding;
-pub mod in_vaults;
 mod origin;
 mod rates;
-mod read;
+pub mod read;
 pub mod restoring;
 
 use std::net::{Ipv4Addr, SocketAddr};

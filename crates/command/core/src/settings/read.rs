@@ -27,7 +27,7 @@ const DHT_ENTRY_NODES: [&str; 4] = [
 ];
 
 /// Long enough for a curator who looks once a week to call a purge back.
-pub(super) const PURGE_DELAY: Duration = Duration::from_secs(7 * 24 * 60 * 60);
+pub const PURGE_DELAY: Duration = Duration::from_secs(7 * 24 * 60 * 60);
 
 impl Settings {
     /// Puts the settings together. `var` reads an environment variable, `cwd` is the folder where relative paths start.

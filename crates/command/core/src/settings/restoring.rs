@@ -15,7 +15,7 @@ const KEYS_OF_ONE_COMPUTER: [&str; 5] =
     ["home", "central_dir", "watch_folder", "export_folder", "forwarded_port"];
 
 /// The settings that protect the user's privacy, each with the value at which it does.
-pub(super) const PROTECTIONS: [(&str, bool); 5] =
+pub const PROTECTIONS: [(&str, bool); 5] =
     [("strip_gps", true), ("lan", false), ("mdns", false), ("internet", false), ("port_mapping", false)];
 
 pub fn is_protection(key: &str, value: &serde_json::Value) -> bool {

@@ -3,16 +3,13 @@
 //! The list of what a phone has sent may be out of date then, and a sync client would delete what the list lacks. So such a
 //! connection ends, and `status` names it until the phone is connected again.
 
-use node::BackgroundTask;
-use node::backup::RESTORED_RECORD;
+use node::loading::restored::RESTORED_RECORD;
 
 use commands_core::entrances::{DavConnection, Ending, GalleryFolder, Record, folder_of};
 use commands_core::prelude::*;
 
-pub const TASK: BackgroundTask = BackgroundTask::AtStart(|node| Box::pin(notice_new_place(node)));
-
 /// What fails is tried again at the next start.
-async fn notice_new_place(node: Handle) {
+pub(crate) async fn notice_new_place(node: Handle) {
     let notice = async {
         let folder = folder_of(&node).await?;
         if folder.path(RESTORED_RECORD).exists() {
@@ -56,7 +53,9 @@ fn take_over_record(folder: &GalleryFolder) -> Result<()> {
 
 fn end_copied_connections(folder: &GalleryFolder) -> Result<()> {
     let is_copied = |connection: &DavConnection| {
-        connection.ended.is_none() && connection.album.is_some() && folder.tree(&connection.id).is_copy()
+        connection.ended.is_none()
+            && connection.album.is_some()
+            && dav::TreeFolder(folder.connection(&connection.id)).is_copy()
     };
     if !folder.read()?.connections.iter().any(is_copied) {
         return Ok(());

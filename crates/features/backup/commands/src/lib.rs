@@ -1,5 +1,5 @@
 //! `backup`: copies calotype's data folder (the home) into a folder, while calotype runs. `restore.rs` and `merge.rs` have the way back, and
-//! `node::backup` does the work.
+//! `backup_files` does the work.
 //!
 //! Effects of `backup`: adds a place.
 //! Effects of `Backup`: part of `backup`.
@@ -13,7 +13,7 @@ mod moving_out;
 pub mod restore;
 pub mod table;
 
-pub use node::backup::{BackupReport, LackingImage, RestoreReport};
+pub use backup_files::{BackupReport, LackingImage, RestoreReport};
 pub use restore::{RestoreBackup, RestoredBackup};
 
 use std::ffi::OsString;
@@ -121,8 +121,8 @@ impl Command for Backup {
         let Self { dir, settings, verify, .. } = self;
         let people = covering::people_of(node).await?;
         let missing_albums = AbsentAlbum::read(node).await?;
-        let making = node::backup::make_and_recover(
-            node::backup::Purpose::Keeping,
+        let making = backup_files::make_and_recover(
+            backup_files::Purpose::Keeping,
             node,
             (dir.clone(), settings),
             verify,
@@ -196,7 +196,7 @@ pub fn is_zero(count: &u64) -> bool {
 }
 
 /// A line for each album and reason.
-fn lacking_lines(images: &[node::backup::LackingImage]) -> String {
+fn lacking_lines(images: &[backup_files::LackingImage]) -> String {
     let mut notes = String::new();
     let mut lacking: BTreeMap<(&str, &str), Vec<String>> = BTreeMap::new();
     for image in images {

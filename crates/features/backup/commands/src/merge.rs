@@ -1,13 +1,13 @@
 //! `restore-backup` in a home that has the backup's account already: adds the albums, edits and files that the home lacks.
 //!
-//! `node::backup::Merge` has the steps, and `people::held::revoked_work` repeats the work of a backup's computer that has been revoked.
+//! `backup_files::Merge` has the steps, and `people::held::revoked_work` repeats the work of a backup's computer that has been revoked.
 //!
 //! Effects of `MergeBackup`: part of `restore-backup`.
 
+use backup_files::{Merge, RestoreReport};
 use messages::Progress;
-use node::backup::{Merge, RestoreReport};
 use node::household::CoveredPerson;
-use node::vaults::{Effort, search_for_own_albums};
+use vault_sync::{Effort, search_for_own_albums};
 
 use crate::restore::{RestoredBackup, damage_failure, damage_notes, has_lost_history};
 use commands_core::common::covering;

@@ -1,8 +1,9 @@
 //! The backup that a person takes along when they leave the household. It has their originals and none of the owner's secrets,
 //! and both sides accept connections afterwards.
 
-use node::backup::{BackupReport, Purpose};
+use backup_files::{BackupReport, Purpose};
 use node::household::Household;
+use vault_sync::HasVaults as _;
 
 use crate::Backup;
 use commands_core::common::transfers;
@@ -21,7 +22,7 @@ pub(super) async fn back_up(
     let mut fetched = Vec::new();
     let report = loop {
         let paths = (request.dir.clone(), request.settings.clone());
-        let made = node::backup::make_for(Purpose::MovingOut, node, paths, request.verify, progress_sender);
+        let made = backup_files::make_for(Purpose::MovingOut, node, paths, request.verify, progress_sender);
         let (report, _) = Box::pin(made).await?;
         transfers::end_use(node, fetched.clone());
 
@@ -61,7 +62,7 @@ fn next_batch(node: &Snapshot, lacking: &BTreeSet<BlobHash>) -> Vec<BlobHash> {
     let mut batch: Vec<BlobHash> = lacking.iter().copied().filter(|file| node.engine.is_here(file)).collect();
     let mut bytes = 0_u64;
 
-    for vault in node.handle.vaults.all().iter().filter(|vault| vault.library().is_some()) {
+    for vault in node.handle.vaults().all().iter().filter(|vault| vault.library().is_some()) {
         let Some(album) = node.engine.album(&vault.album()) else { continue };
         let custody = node::custody::Custody::of(node, album);
 

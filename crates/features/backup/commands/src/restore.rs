@@ -7,8 +7,8 @@ use std::ffi::OsString;
 use std::fs;
 use std::path::Path;
 
+use backup_files::{RestoreReport, SETTINGS_IN_HOME};
 use node::access::shut_out::Recipients;
-use node::backup::{RestoreReport, SETTINGS_IN_HOME};
 use platform::disk::{self, Readers, Synced};
 use store::backup::{DATABASE, SPARE_DATABASE};
 
@@ -43,7 +43,7 @@ impl RestoreBackup {
     pub fn merge_task(dir: &Path, settings: &Settings) -> Option<DoorTask> {
         let request = MergeBackup { dir: dir.to_owned(), settings: settings.file.clone() };
 
-        node::backup::is_merge_due(&settings.home.value).then(|| DoorTask::Ask(request.into()))
+        backup_files::is_merge_due(&settings.home.value).then(|| DoorTask::Ask(request.into()))
     }
 
     /// `progress` is told the bytes that are done and those in all, and returns false to stop.
@@ -53,7 +53,7 @@ impl RestoreBackup {
         progress: &mut dyn FnMut(u64, u64) -> bool,
     ) -> Result<RestoreReport> {
         let home = &settings.home.value;
-        let mut report = node::backup::restore(dir, home, &settings.central_dir.value, progress)?;
+        let mut report = backup_files::restore(dir, home, &settings.central_dir.value, progress)?;
         let restored = home.join(SETTINGS_IN_HOME);
         if !report.stopped && restored.exists() {
             let text = fs::read_to_string(&restored).unwrap_or_default();
@@ -76,7 +76,7 @@ impl RestoreBackup {
     pub fn finish(report: RestoreReport, settings: &Settings) -> RestoredBackup {
         let home = Path::new(&report.home);
         let recipients =
-            if report.stopped { Recipients::default() } else { node::backup::recipients_of(home) };
+            if report.stopped { Recipients::default() } else { backup_files::recipients_of(home) };
 
         let mut restored = RestoredBackup { recipients, ..report.into() };
         if let Some(unused) = &restored.report.unused_settings {

@@ -3,9 +3,9 @@
 //!
 //! Effects of `AddReceived`: adds a file.
 
+use album_import::{FoundPath, OWN_FOLDER, find_files};
 use crdt::note::{Field, Note};
 use dav::{Fate, StagedFile};
-use node::images::import::{FoundPath, OWN_FOLDER, find_files};
 
 use crate::feeders::everybody_in;
 use crate::received::again;
@@ -17,7 +17,7 @@ use albums_commands::images::watch_folder::is_fault_of_file;
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::entrances::{Agreement, ConnectionKind, Feed};
 use commands_core::prelude::*;
-use commands_core::selection::camera_facts;
+use search_index::camera_facts;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddReceived {
@@ -140,8 +140,10 @@ impl AddReceived {
         progress_sender: &ProgressSender,
     ) -> Result<AddedImages> {
         let add = AddImage { album: Some(id.hex()), paths, ..AddImage::default() };
-        let stated =
-            self.files.iter().map(|file| (file.path.clone(), Stated::new(file, self.label.as_deref())));
+        let stated = self
+            .files
+            .iter()
+            .map(|file| (file.path.clone(), Stated::new(file.made, &file.folders, self.label.as_deref())));
         let found_by = FoundBy::Phone { stated: stated.collect(), feed, agreement };
         let mut hashes = BTreeMap::new();
         let (report, _) =

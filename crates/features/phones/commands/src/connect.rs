@@ -285,7 +285,9 @@ impl Command for Connect {
                 last_seen: None,
                 ended: None,
             };
-            folder.tree(&connection.id).create().map_err(|error| folder.failure(&error))?;
+            dav::TreeFolder(folder.connection(&connection.id))
+                .create()
+                .map_err(|error| folder.failure(&error))?;
             replace_lost(record, &connection);
             record.connections.push(connection.clone());
             Ok(connection)

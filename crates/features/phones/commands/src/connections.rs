@@ -210,7 +210,7 @@ impl ConnectionEntry {
         let (unserved_warning, warnings) = condition.split_warning_texts();
         let is_held = condition.is_held();
         let Condition { connection, summary, file_count, .. } = condition;
-        let tree = folder.tree(&connection.id);
+        let tree = dav::TreeFolder(folder.connection(&connection.id));
         let reach = match connection.entrance().is_in_lan() {
             true => "lan",
             false if connection.is_proxied => "proxy",
@@ -353,9 +353,10 @@ impl Command for Connections {
                 }
             }
             let mut listed = record.clone();
-            listed
-                .connections
-                .retain(|it| it.ended != Some(Ending::ByUser) || folder.tree(&it.id).file_count() > 0);
+            listed.connections.retain(|it| {
+                it.ended != Some(Ending::ByUser)
+                    || dav::TreeFolder(folder.connection(&it.id)).file_count() > 0
+            });
             Ok((listed, ended))
         })
         .await?;

@@ -150,7 +150,7 @@ pub async fn delete_purged(node: &Handle, album: AlbumId, purged: BTreeMap<BlobH
     let delete = move || {
         let connections = folder.read().unwrap_or_default().connections;
         for connection in connections.iter().filter(|connection| connection.album == Some(album.hex())) {
-            let files = std::fs::read_dir(folder.tree(&connection.id).files());
+            let files = std::fs::read_dir(dav::TreeFolder(folder.connection(&connection.id)).files());
             for path in files.into_iter().flatten().flatten().map(|entry| entry.path()) {
                 // What cannot be deleted now goes at the next review of the kept files.
                 if is_purged(&path) {

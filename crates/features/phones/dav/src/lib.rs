@@ -25,7 +25,6 @@ pub use incoming::read_small;
 pub use listing::{Resource, Source};
 pub use refusal::{Refusal, Result};
 pub use share::{Answer, Library, Pending, Share};
-pub use temporary::TEMPORARY_ENDINGS;
 pub use tree::{
     Batch, Closing, EarlierFile, Fate, KeptFile, Overwritten, RefusedFile, StagedFile, Summary, Tree,
     TreeFolder,

@@ -204,7 +204,7 @@ pub(super) async fn kept_files(destination: &Destination, has_versioning: bool) 
 
 #[cfg(test)]
 mod tests {
-    use node::vaults::Place;
+    use remote::Place;
 
     use super::*;
 

@@ -1,7 +1,7 @@
 //! Where links are published, and which web space this home remembers for the next one.
 
-use node::vaults::Place;
 use platform::dirs::canonical;
+use remote::Place;
 use remote::{Address, Deletion, Options, Served, Store};
 
 use crate::link::{Link, LinkFiles};

@@ -1,6 +1,5 @@
 //! Keeps the links of a home current while its node runs. `publish_format::Schedule` decides when each is updated.
 
-use node::BackgroundTask;
 use node::health::jobs::{Job, JobHealth, JobKind};
 use node::run::rest::sleep_or_rest_if;
 use node::run::sleep_to_beat;
@@ -26,10 +25,7 @@ const LOOK_INTERVAL: Duration = Duration::from_millis(LOOK_INTERVAL_MS);
 /// How long a starting node waits for the deletion of a link whose time ran out while it was off.
 const START_WAIT: Duration = Duration::from_secs(3);
 
-pub const START_TASK: BackgroundTask = BackgroundTask::AtStart(|node| Box::pin(end_expired(node)));
-pub const TASK: BackgroundTask = BackgroundTask::Chore(|node| Box::pin(follow_all(node)));
-
-async fn end_expired(node: Handle) {
+pub(crate) async fn end_expired(node: Handle) {
     let Ok(folder) = folder_of(&node).await else { return };
 
     // The web space of an earlier release is known only by its links, so it is taken over before any of them can end.
@@ -42,7 +38,7 @@ async fn end_expired(node: Handle) {
     }
 }
 
-async fn follow_all(node: Handle) {
+pub(crate) async fn follow_all(node: Handle) {
     let Ok(folder) = folder_of(&node).await else { return };
 
     let mut tasks: BTreeMap<String, AbortOnDropHandle<()>> = BTreeMap::new();

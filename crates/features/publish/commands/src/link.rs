@@ -4,8 +4,8 @@
 
 use std::fs::{self, File, TryLockError};
 
-use node::vaults::Place;
 use publish_format::{Keys, Ledger, Lifetime};
+use remote::Place;
 use serde::de::DeserializeOwned;
 
 use crate::answering::intake;

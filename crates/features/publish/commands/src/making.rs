@@ -53,7 +53,7 @@ impl Maker {
                 continue;
             }
             let found = match step {
-                Step::RenewedPreview { file, .. } => node::find::index::renewed_preview(&self.node, file),
+                Step::RenewedPreview { file, .. } => search_index::index::renewed_preview(&self.node, file),
                 _ => self.fetcher.fetch(step.file(), name).await?,
             };
             let Some(mut path) = found else { continue };
@@ -83,7 +83,7 @@ impl Maker {
     /// The preview that this computer has made in place of the album's outdated one, for the photo or film of these steps.
     fn renewed_preview(&self, steps: &[Step]) -> Option<PathBuf> {
         let original = steps.iter().find(|step| matches!(step, Step::Pictures { .. } | Step::Film { .. }))?;
-        node::find::index::renewed_preview(&self.node, &original.file())
+        search_index::index::renewed_preview(&self.node, &original.file())
     }
 
     /// The inner failure is the file's own.
@@ -208,7 +208,7 @@ impl Maker {
         let read = |node: &mut Node| (node.home.path().join("tmp"), node::timeline::film_lengths(node));
         let (folder, lengths) = self.node.with(read).await?;
         let (blobs, running) = (self.node.blobs.clone(), self.running.clone());
-        let _turn = node::images::poster::Turn::wait().await;
+        let _turn = album_import::poster::Turn::wait().await;
         blocking(move || {
             let copy = platform::disk::temp_file(&folder).map_err(disk_failure)?;
             let bytes_max =
@@ -248,7 +248,7 @@ impl Maker {
         let head = blocking(move || explain::read_head(&file).unwrap_or_default()).await;
         if let Some(kind) = codec::UndecodedMedia::sniff(&head).filter(|kind| !kind.is_film()) {
             let picture =
-                Box::pin(node::images::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE))
+                Box::pin(album_import::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE))
                     .await?;
             return Ok((picture.decoded.raster, picture.decoded.metadata.icc));
         }

@@ -2,9 +2,9 @@
 //!
 //! Effects of `publish`: adds a place, adds a right.
 
-use node::vaults::Place;
 use publish_format::{Contents, Heading, Keys, Ledger, Site};
 use rand::rngs::OsRng;
+use remote::Place;
 
 pub use crate::answering::intake::{AnswerIntake, LinkAnswers};
 pub use crate::answering::terms::{AnswerFlags, AnswerWish};
@@ -17,14 +17,14 @@ use crate::probe::probe;
 use crate::selection::keys_of_people;
 use crate::space::WebSpace;
 use crate::update::{Care, update};
+use commands_core::arguments::place::PlaceFlags;
 use commands_core::arguments::when;
+use commands_core::entrances::shared_album::AlbumToShow;
 use commands_core::entrances::{Record, checked_label, folder_of, new_secret};
 use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
 use commands_core::selection::select::SelectFlags;
-use guests_commands::tv::AlbumToShow;
-use vaults_commands::PlaceFlags;
 
 /// Number of links that one machine keeps current.
 const LINKS_MAX: usize = 32;

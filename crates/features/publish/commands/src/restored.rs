@@ -33,7 +33,7 @@ pub async fn mark_all(folder: &GalleryFolder) -> Result<()> {
 /// `None` for a link that is not marked.
 async fn compare(node: &Handle, files: &LinkFiles, link: &Link) -> Result<Option<Since>> {
     let Some(restored) = files.with(|files| files.read::<Link>(KIND)).await? else {
-        if files.folder.path(node::backup::RESTORED_RECORD).exists() {
+        if files.folder.path(node::loading::restored::RESTORED_RECORD).exists() {
             return Err(Failure::new(
                 Code::Busy,
                 "the restored links are not set up yet",

@@ -201,7 +201,7 @@ fn wish_for(node: &Handle, link: &Link, photo: &OutgoingPhoto) -> (Wish, Vec<Ste
     let pixels = u64::from(about.width) * u64::from(about.height);
 
     let is_decoded = has_large_picture(&photo.view);
-    let is_renewed = !is_decoded && node::find::index::renewed_preview(node, &image.hash).is_some();
+    let is_renewed = !is_decoded && search_index::index::renewed_preview(node, &image.hash).is_some();
     let film = photo.film.as_ref().and_then(|film| Some((film.image.hash, undecoded_kind(film)?)));
 
     let turned_media = Finishing::turned_media(image).filter(|_| turn != 0 && photo.original().is_some());

@@ -2,7 +2,7 @@
 //!
 //! Effects of `web-space`: adds a place.
 
-use node::vaults::Place;
+use remote::Place;
 use remote::{Credentials, Deletion};
 
 use crate::answering::key;
@@ -12,12 +12,12 @@ use crate::cautions::{Plan, Usage, kept_files, near_limit};
 pub use crate::destination::Destination;
 use crate::destination::Trial;
 use crate::link::LinkFiles;
+use commands_core::arguments::place::PlaceFlags;
 use commands_core::entrances::{GalleryFolder, URL_COLUMNS, folder_of};
 use commands_core::outsiders::Grant;
 use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::prelude::*;
 use commands_core::selection::select::SelectFlags;
-use vaults_commands::PlaceFlags;
 
 /// Show, test or change the web space to which albums are published
 ///

@@ -6,6 +6,7 @@
 use engine::OtherUse;
 use node::albums::SetAside;
 use node::custody::Custody;
+use vault_sync::HasVaults as _;
 
 use albums_commands::albums::entering::refresh_album_list;
 use albums_commands::albums::list::pick_known_album;
@@ -130,7 +131,7 @@ impl Command for QuitAlbum {
         }
         // Later lists tell whether the quit was confirmed.
         refresh_album_list(node).await?;
-        node.vaults.loaded_for(id).await?;
+        node.vaults().loaded_for(id).await?;
         let question = node.read_snapshot(move |node| QuitQuestion::about(node, id)).await?;
         match self.consent {
             Consent::Ask => {
@@ -153,7 +154,7 @@ impl Command for QuitAlbum {
         }
         drop(turn);
 
-        for vault in node.vaults.of(id).into_iter().filter(|_| !quit.is_finished) {
+        for vault in node.vaults().of(id).into_iter().filter(|_| !quit.is_finished) {
             // One that is away gets the quit line at a later visit.
             let _ = vault.write_changes().await;
         }
@@ -248,7 +249,7 @@ impl QuitQuestion {
             };
             names.push(original.name.clone());
         }
-        for vault in node.handle.vaults.of(id) {
+        for vault in node.handle.vaults().of(id) {
             if vault.originals_not_here(engine).iter().any(|blob| !custody.verdict_of_homes(blob).exists()) {
                 question.only_in_vaults.push(vault.name());
             }
@@ -298,7 +299,7 @@ impl QuitQuestion {
                 && !custody.verdict_of_homes(file).exists()
                 && !in_album.verdict_of_homes(file).exists()
         };
-        for vault in node.handle.vaults.of(archive.id()) {
+        for vault in node.handle.vaults().of(archive.id()) {
             let name = vault.name();
             if !self.only_in_vaults.contains(&name)
                 && vault.originals_not_here(engine).iter().any(is_in_no_home)

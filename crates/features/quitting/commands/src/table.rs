@@ -1,10 +1,13 @@
-//! The commands of this crate. Within a group, the help lists them in this order.
+//! All that this crate adds to the program.
 
-use commands_core::command::{Entry, Group};
+use commands_core::command::{Entry, FeatureEntry, Group};
 
 use crate::quit_album;
 
-pub static COMMANDS: &[Entry] = &[
-    Entry::typed::<quit_album::Arguments>("quit-album", Group::Album),
-    Entry::request::<quit_album::QuitAlbum>(),
-];
+pub static FEATURE: FeatureEntry = FeatureEntry {
+    in_node: &[],
+    commands: &[
+        Entry::typed::<quit_album::Arguments>("quit-album", Group::Album),
+        Entry::request::<quit_album::QuitAlbum>(),
+    ],
+};

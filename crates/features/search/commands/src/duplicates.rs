@@ -1,11 +1,12 @@
-//! `duplicates`: lists the photos that an album has more than once. `node::find::duplicates` finds them.
+//! `duplicates`: lists the photos that an album has more than once. `search_index::duplicates` finds them.
 //!
 //! Effects of `duplicates`: none.
 
 use std::collections::{HashMap, HashSet};
 
 use crdt::ImageView;
-use node::find::duplicates::{self, Compared};
+use search_index::duplicates;
+use search_index::duplicates::Compared;
 
 use crate::undecided;
 use crate::undecided::UndecidedPair;

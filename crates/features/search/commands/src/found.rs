@@ -1,6 +1,6 @@
 //! The reply of `search` and `similar`: a page of the hits that the flags select.
 
-use node::find::words::{Explanation, Reading};
+use search_index::words::{Explanation, Reading};
 
 use crate::ranking::{Hit, Indexed, Ranking};
 use albums_commands::images::get_images::{Images, image_table_with};

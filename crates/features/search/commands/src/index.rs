@@ -7,9 +7,10 @@ use std::ffi::OsString;
 use std::io::ErrorKind;
 use std::path::Path;
 
-use node::find::content;
-use node::find::index::{self, Coverage, Kind};
 use runner::{Files, Route};
+use search_index::content;
+use search_index::index;
+use search_index::index::{Coverage, Kind};
 
 use crate::faces::index_faces;
 use crate::faces::index_faces::IndexedFaces;

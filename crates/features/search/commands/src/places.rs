@@ -2,11 +2,11 @@
 //!
 //! Effects of `places`: none.
 
-use node::find::places;
+use search_index::places;
 
+use crate::selecting::read_atlas;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{AllAlbumsFlag, Meant};
-use commands_core::selection::at_place::read_atlas;
 use commands_core::selection::entries::heads;
 
 /// List the towns where photos were taken

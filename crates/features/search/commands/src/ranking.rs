@@ -2,13 +2,14 @@
 
 use std::collections::{HashMap, HashSet};
 
-use node::find::content;
-pub use node::find::content::Indexed;
-use node::find::words::{self, Explanation, Fields};
+use search_index::content;
+pub use search_index::content::Indexed;
+use search_index::words;
+use search_index::words::{Explanation, Fields};
 
+use crate::selecting::search_words;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{Meant, Shelf};
-use commands_core::selection::by_words::search_words;
 
 /// So many weaker guesses are offered whatever their cosines. For a broad word such as `people`, even the right photos stay below
 /// any cut-off that suits other words.

@@ -58,7 +58,7 @@ pub struct Search {
 impl Typed for Search {
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.words = dashed_words::restore(self.words);
-        node::find::words::parse(&self.words.join(" "))?;
+        search_index::words::parse(&self.words.join(" "))?;
         self.album = self.all.label(context);
         Ok(DoorTask::Ask(self.into()))
     }

@@ -1,7 +1,7 @@
 //! Names the photos that look like copies and both stay, for `duplicates` and `keep-best`.
 
-use node::find::duplicates::{Compared, Doubt, Duplicates};
-use node::find::scope::entries_of;
+use node::photos::scope::entries_of;
+use search_index::duplicates::{Compared, Doubt, Duplicates};
 
 use commands_core::prelude::*;
 

@@ -2,7 +2,8 @@
 //!
 //! Effects of `SendToVaults`: part of `sync`.
 
-use node::vaults::VaultStatus;
+use vault_sync::HasVaults as _;
+use vault_sync::VaultStatus;
 
 use crate::sync::SyncReport;
 use commands_core::common::covering;
@@ -22,7 +23,7 @@ impl Command for SendToVaults {
     type Reply = SyncReport;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let albums: BTreeSet<AlbumId> = node.vaults.all().iter().map(|vault| vault.album()).collect();
+        let albums: BTreeSet<AlbumId> = node.vaults().all().iter().map(|vault| vault.album()).collect();
         let all = waiting::exchange_all(node, albums, Until::Sent, progress_sender).await?;
 
         // All vaults of one place fail alike, and one line says it.

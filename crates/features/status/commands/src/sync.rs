@@ -12,8 +12,8 @@ use node::health::jobs::{JobKind, JobState};
 use node::images::view::Losses;
 use node::loading::{AlbumUse, OneAlbum};
 use node::storage::delivery::{self, Arrived, Delivery, ImageFilter};
-use node::vaults::{VaultState, VaultStatus};
 use tokio::time::{Instant, sleep};
+use vault_sync::{VaultState, VaultStatus};
 
 use crate::health::{JobStatus, jobs};
 use crate::status::{StillLacking, to_send_text};
@@ -628,7 +628,7 @@ impl Show for SyncReport {
 #[cfg(test)]
 mod tests {
     use clap::{Args as _, FromArgMatches as _};
-    use node::vaults::{VaultState, VaultStatus};
+    use vault_sync::{VaultState, VaultStatus};
 
     use super::{Amount, Sync, SyncReport};
     use commands_core::prelude::{Paint, Show};

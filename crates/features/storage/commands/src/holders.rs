@@ -5,6 +5,7 @@
 use node::custody::further::{CopyKind, FurtherCopies};
 use node::custody::{Archives, Custody};
 use node::images::view::Losses;
+use vault_sync::HasVaults as _;
 
 use commands_core::common::holders::{GoneOn, Holder, holders_in, list};
 use commands_core::common::recoverable::Recoverable;
@@ -149,7 +150,7 @@ impl Command for Holders {
     }
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.vaults.loaded().await?;
+        node.vaults().loaded().await?;
         let read = move |node: &Snapshot| {
             let album = node.album(self.album.as_deref())?;
             let selected = match self.names.is_empty() {
@@ -161,7 +162,7 @@ impl Command for Holders {
                 )?,
             };
             let losses = Losses::new(&node.engine, &node.known_devices, album);
-            let statuses = node.handle.vaults.statuses(&node.engine, album);
+            let statuses = node.handle.vaults().statuses(&node.engine, album);
             let custody = Custody::of(node, album);
             let archives = Archives::of(node, album.id());
             let others = other_albums(node, album.id());

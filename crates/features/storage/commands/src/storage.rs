@@ -3,6 +3,7 @@
 //! Effects of `storage`: moves a file, ends a file.
 
 use clap::ValueEnum;
+use commands_core::arguments::sizes::{LIMIT_MIN, parse_limit};
 use node::keep;
 
 use crate::delete_set_aside::SetAsideFolder;
@@ -10,8 +11,6 @@ use commands_core::common::persons_report::PersonsReport;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{ALL_ALBUMS, Meant};
 
-/// The smallest limit. The database alone takes some megabytes.
-const LIMIT_MIN: f64 = 20e6;
 const COPIES_MAX: u8 = 9;
 /// Most members of an album that the page lists. `--json` has all.
 const MEMBERS_SHOWN: usize = 6;
@@ -90,24 +89,6 @@ impl Typed for Arguments {
         };
         Ok(DoorTask::Ask(Storage { album, set }.into()))
     }
-}
-
-/// Reads `20gb`, `1,5 t` or `none`, in small letters.
-pub fn parse_limit(text: &str) -> Result<Option<u64>, &'static str> {
-    let text: String = text.split_whitespace().collect();
-    if ["none", "off", "unlimited"].contains(&&*text) {
-        return Ok(None);
-    }
-    let (number, unit) = text.split_at(text.find(char::is_alphabetic).unwrap_or(text.len()));
-    if number.rsplit_once([',', '.']).is_some_and(|(whole, rest)| rest.len() == 3 && whole != "0") {
-        return Err("may be a fraction or thousands");
-    }
-    let number: f64 = number.replace(',', ".").parse().map_err(|_| "is no size")?;
-    let unit = unit.strip_suffix('b').unwrap_or(unit);
-    let (prefix, base) = unit.strip_suffix('i').map_or((unit, 1000f64), |prefix| (prefix, 1024.0));
-    let power = ["k", "m", "g", "t"].iter().position(|it| *it == prefix).ok_or("needs a unit of bytes")?;
-    let bytes = number * base.powi(power as i32 + 1);
-    if bytes < LIMIT_MIN { Err("is too little: the least limit is 20 MB") } else { Ok(Some(bytes as u64)) }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -448,7 +429,7 @@ impl Show for StorageUse {
 
 #[cfg(test)]
 mod tests {
-    use super::parse_limit;
+    use commands_core::arguments::sizes::parse_limit;
 
     #[test]
     fn a_limit_is_read_as_people_write_it_or_refused() {

@@ -365,7 +365,7 @@ fn report(node: &Node, old: AlbumId, new: AlbumId) -> Result<ContinuedAlbum> {
     let left_out = names_of(node, &missing);
     let mut vaults = Vec::new();
     if !left_out.is_empty() {
-        vaults.extend(node::vaults::shared_vaults(old).into_values().map(|fact| fact.name));
+        vaults.extend(vault_sync::shared_vaults(old).into_values().map(|fact| fact.name));
     }
 
     Ok(ContinuedAlbum {

@@ -1,7 +1,6 @@
 //! What a home does about successions without being asked: it follows a hand-over or the user's other computer, moves what is
 //! attached, and carries the user's late changes. All of it follows from the albums, so a crash leaves nothing half done for long.
 
-use node::BackgroundTask;
 use node::access::shut_out::Subject;
 use node::succession::{self, Moved};
 
@@ -13,9 +12,7 @@ use commands_core::prelude::*;
 const ROUNDS_MAX: usize = 16;
 
 /// It sleeps until an album with a succession changes.
-pub const TASK: BackgroundTask = BackgroundTask::Chore(|node| Box::pin(run(node)));
-
-async fn run(node: Handle) {
+pub(crate) async fn run(node: Handle) {
     let mut warnings = BTreeSet::new();
     loop {
         if let Err(failure) = settle(&node).await {

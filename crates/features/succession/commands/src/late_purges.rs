@@ -25,7 +25,7 @@ pub(super) async fn repeat(node: &Handle, archive: AlbumId, followed: AlbumId) -
         return Ok(());
     }
 
-    Box::pin(node::find::faces::tidy(node)).await;
+    Box::pin(search_index::faces::tidy(node)).await;
     Box::pin(node::purge::sweep(node)).await;
 
     let photos = human::count(count, "photo", "photos");

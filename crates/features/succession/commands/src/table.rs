@@ -1,15 +1,34 @@
-//! The commands of this crate. Within a group, the help lists them in this order.
+//! All that this crate adds to the program.
 
-use commands_core::command::{Entry, Group};
+use std::sync::Arc;
+
+use commands_core::command::{Entry, FeatureEntry, Group};
+use node::feature::{Feature, Task};
 
 use crate::{continue_album, enter_album, follow_albums, hand_over, set_role, successions};
 
-pub static COMMANDS: &[Entry] = &[
-    Entry::typed::<enter_album::Arguments>("enter-album", Group::Album),
-    Entry::request::<enter_album::EnterAlbum>(),
-    Entry::typed::<set_role::Arguments>("set-role", Group::Sharing),
-    Entry::command::<continue_album::ContinueAlbum>(Group::Album),
-    Entry::request::<hand_over::HandOver>(),
-    Entry::request::<follow_albums::FollowAlbums>(),
-    Entry::request::<successions::Successions>(),
-];
+pub static FEATURE: FeatureEntry = FeatureEntry {
+    in_node: &[|_, _| Arc::new(Successions)],
+    commands: &[
+        Entry::typed::<enter_album::Arguments>("enter-album", Group::Album),
+        Entry::request::<enter_album::EnterAlbum>(),
+        Entry::typed::<set_role::Arguments>("set-role", Group::Sharing),
+        Entry::command::<continue_album::ContinueAlbum>(Group::Album),
+        Entry::request::<hand_over::HandOver>(),
+        Entry::request::<follow_albums::FollowAlbums>(),
+        Entry::request::<successions::Successions>(),
+    ],
+};
+
+/// Follows albums to their new owners.
+struct Successions;
+
+impl Feature for Successions {
+    fn name(&self) -> &'static str {
+        "succession"
+    }
+
+    fn tasks(&self) -> Vec<Task> {
+        vec![Task::Chore(|node| Box::pin(crate::keeper::run(node)))]
+    }
+}

@@ -5,9 +5,11 @@
 use crdt::id::VaultId;
 use messages::Progress;
 use node::household::CoveredPerson;
-use node::vaults::{Choices, Library, Place, Search, Site, choose, shared_vaults};
 use remote::Credentials;
+use remote::Place;
 use vault_format::LibraryMarker;
+use vault_sync::HasVaults as _;
+use vault_sync::{Choices, Library, Search, Site, choose, shared_vaults};
 
 use crate::add_vault::{closed_note, open_closed_files, vault_name};
 use crate::credentials::has_login_of;
@@ -97,7 +99,7 @@ impl NamesPlace for AddLibrary {
         rights::refuse_if_revoked(node).await?;
         let me = node.with(|node| node.user()).await?.ok_or_else(|| edit_failure(EditError::NoUser))?;
 
-        let libraries = node.vaults.libraries();
+        let libraries = node.vaults().libraries();
         let mut before = libraries.iter().find(|library| library.place.address == place.address).cloned();
         if !place.credentials.has_login() {
             let found = match &before {
@@ -175,7 +177,7 @@ impl NamesPlace for AddLibrary {
         };
 
         // The user's other computers may have put further albums there.
-        node::vaults::search_for_own_albums(node, node::vaults::Effort::Now, crate::SEARCH_WAIT).await;
+        vault_sync::search_for_own_albums(node, vault_sync::Effort::Now, crate::SEARCH_WAIT).await;
 
         let vaults = vaults_in(node, &library);
         if let Some(password) = password {
@@ -189,7 +191,7 @@ impl NamesPlace for AddLibrary {
 
         // If anything is closed, the door asks for the password and sends the request again.
         let closed_files: u64 = vaults.iter().map(|vault| vault.closed_count()).sum();
-        let closed_albums = node.vaults.closed_album_count(&library);
+        let closed_albums = node.vaults().closed_album_count(&library);
 
         let household = for_household::add_for_people(node, &library, progress_sender).await?;
 
@@ -214,8 +216,8 @@ impl NamesPlace for AddLibrary {
 }
 
 /// The vaults that this machine uses in a library.
-pub(super) fn vaults_in(node: &Handle, library: &Library) -> Vec<std::sync::Arc<node::vaults::Vault>> {
-    let mut vaults = node.vaults.all();
+pub(super) fn vaults_in(node: &Handle, library: &Library) -> Vec<std::sync::Arc<vault_sync::Vault>> {
+    let mut vaults = node.vaults().all();
     vaults.retain(|vault| vault.is_in(library) && !vault.is_shelved());
     vaults
 }
@@ -223,9 +225,9 @@ pub(super) fn vaults_in(node: &Handle, library: &Library) -> Vec<std::sync::Arc<
 /// The first of `folder`, `folder2` and so on that no vault elsewhere has as its name.
 pub fn free_name(node: &Handle, place: &Place) -> String {
     let others =
-        node.vaults.all().into_iter().filter(|vault| !place.address.contains(&vault.place().address));
+        node.vaults().all().into_iter().filter(|vault| !place.address.contains(&vault.place().address));
     let mut taken: BTreeSet<String> = others.map(|vault| vault.name()).collect();
-    taken.extend(node.vaults.libraries().into_iter().map(|library| library.name));
+    taken.extend(node.vaults().libraries().into_iter().map(|library| library.name));
 
     let kind = place.address.kind();
     let mut names = std::iter::once(kind.to_owned()).chain((2..).map(|number| format!("{kind}{number}")));
@@ -240,7 +242,7 @@ async fn album_ids(node: &Handle) -> Result<Vec<AlbumId>> {
 async fn adopt_existing_vaults(node: &Handle, library: &Library) -> Result<()> {
     let is_inside = |place: &Place| library.place.address.contains(&place.address);
     let mut albums = album_ids(node).await?;
-    albums.retain(|album| !node.vaults.of(*album).iter().any(|vault| is_inside(&vault.place())));
+    albums.retain(|album| !node.vaults().of(*album).iter().any(|vault| is_inside(&vault.place())));
     if albums.is_empty() {
         return Ok(());
     }

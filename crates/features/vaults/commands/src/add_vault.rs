@@ -6,14 +6,16 @@ use std::sync::Arc;
 
 use messages::ELSEWHERE;
 use messages::Progress;
-use node::vaults::{Place, Site, Vault, VaultStatus, shared_vaults};
 use remote::Credentials;
+use remote::Place;
+use vault_sync::HasVaults as _;
+use vault_sync::{Site, Vault, VaultStatus, shared_vaults};
 
-use crate::PlaceFlags;
 use crate::add_library::AddLibrary;
 use crate::credentials::{has_login_of, place_for_members};
 use crate::reaching;
 use crate::reaching::{CertificateFlag, NamesPlace};
+use commands_core::arguments::place::PlaceFlags;
 use commands_core::common::password::{own_account, unseal_root_key, with_password};
 use commands_core::common::safety::SafetyCaution;
 use commands_core::prelude::*;
@@ -153,11 +155,11 @@ pub(super) async fn open_closed_files(node: &Handle, vaults: &[Arc<Vault>], pass
         let root = unseal_root_key(account, &spelling).await?;
         let closed: Vec<&Arc<Vault>> = vaults.iter().filter(|vault| vault.closed_count() > 0).collect();
 
-        let _lent = node.vaults.lend_root(root);
+        let _lent = node.vaults().lend_root(root);
         for vault in closed {
             vault.look().await?;
         }
-        node::vaults::search_for_own_albums(node, node::vaults::Effort::Thorough, crate::SEARCH_WAIT).await;
+        vault_sync::search_for_own_albums(node, vault_sync::Effort::Thorough, crate::SEARCH_WAIT).await;
         Ok(())
     };
     with_password(password, attempt).await
@@ -175,13 +177,13 @@ pub(super) fn closed_note(count: u64) -> Option<String> {
 
 /// If `place` is one that has all albums, returns the folder of this album in it. That is meant only with `--share`.
 fn folder_in_library(node: &Handle, album: AlbumId, place: Place, share: bool) -> Result<Place> {
-    let libraries = node.vaults.libraries();
+    let libraries = node.vaults().libraries();
     let Some(library) = libraries.iter().find(|library| library.place.address == place.address) else {
         return Ok(place);
     };
 
     let own_place =
-        node.vaults.of(album).into_iter().find(|vault| vault.is_in(library)).map(|vault| vault.place());
+        node.vaults().of(album).into_iter().find(|vault| vault.is_in(library)).map(|vault| vault.place());
     let address = own_place.unwrap_or_else(|| library.place_of(album)).address;
 
     if !share && address != place.address {
@@ -234,18 +236,18 @@ impl NamesPlace for AddVault {
         };
         let (album, shared) = node.with(read).await??;
 
-        node::vaults::refresh(node).await?;
+        vault_sync::refresh(node).await?;
         let mut place = folder_in_library(node, album, place, share)?;
-        let libraries = node.vaults.libraries();
+        let libraries = node.vaults().libraries();
         if !place.credentials.has_login() {
             let stated = shared.values().filter_map(|it| Place::stated(&it.address, &it.credentials));
-            let own = node.vaults.of(album).into_iter().map(|it| it.place());
+            let own = node.vaults().of(album).into_iter().map(|it| it.place());
 
             // Whoever shares means the credentials that they use themselves.
             let known: Vec<Place> =
                 if share { own.chain(stated).collect() } else { stated.chain(own).collect() };
             let library = libraries.iter().find(|library| library.place.address.contains(&place.address));
-            let addresses = [place.address.clone(), place.continued_for(album).address];
+            let addresses = [place.address.clone(), vault_sync::continued_place(&place, album).address];
             let found = match (known.into_iter().find(|it| addresses.contains(&it.address)), library) {
                 (Some(known), _) => known.credentials,
                 (None, Some(library)) => library.place.credentials.clone(),
@@ -309,7 +311,7 @@ impl NamesPlace for AddVault {
         let (album_name, fact) = node.with(read).await??;
         let shared = fact.is_some();
         let own_credentials = !own_place.is_folder() && fact.is_some_and(|it| !has_login_of(&it, &own_place));
-        node::vaults::choose(node, (album, id), |it| it.outlives_fact &= !shared).await?;
+        vault_sync::choose(node, (album, id), |it| it.outlives_fact &= !shared).await?;
         let vault = crate::statuses(node, album)
             .await?
             .into_iter()

@@ -4,9 +4,11 @@ use std::sync::Arc;
 
 use crdt::id::VaultId;
 use node::custody::Custody;
-use node::vaults::{Choices, Library, Place, Site, Vault, shared_vaults};
+use remote::Place;
 use tokio::time::{Instant, timeout_at};
 use vault_format::continuing;
+use vault_sync::HasVaults as _;
+use vault_sync::{Choices, Library, Site, Vault, shared_vaults};
 
 use commands_core::arguments::offered_line::offered_line;
 use commands_core::prelude::*;
@@ -70,7 +72,7 @@ pub async fn tell_members(node: &Handle, archive: AlbumId, followed: AlbumId) ->
         wait_until_stored(durable).await?;
         node.keep_json(TOLD_SPACE, &followed.0, &true).await?;
     }
-    node::vaults::refresh(node).await
+    vault_sync::refresh(node).await
 }
 
 fn facts_for(old: &Album, new: &Album) -> Vec<Fact> {
@@ -80,7 +82,7 @@ fn facts_for(old: &Album, new: &Album) -> Vec<Fact> {
     for mut fact in shared_vaults(old).into_values() {
         fact.id = continuing::id_in(new.id(), old.id(), fact.id);
         if let Some(place) = Place::stated(&fact.address, &[]) {
-            fact.address = place.continued_for(new.id()).address.to_string();
+            fact.address = vault_sync::continued_place(&place, new.id()).address.to_string();
         }
 
         if !known.contains(&fact.id) {
@@ -92,10 +94,10 @@ fn facts_for(old: &Album, new: &Album) -> Vec<Fact> {
 
 /// Reads the vaults of offered successors that were not `asked` yet, for members who meet nowhere else.
 pub async fn read_offered(node: &Handle, asked: &mut BTreeSet<VaultId>, deadline: Instant) -> Result<()> {
-    node::vaults::refresh(node).await?;
+    vault_sync::refresh(node).await?;
     let deadline = deadline.min(Instant::now() + OFFERED_WAIT);
 
-    for vault in node.vaults.all() {
+    for vault in node.vaults().all() {
         if vault.is_offered() && asked.insert(vault.id) {
             // It is not there until a follower has made it.
             let _ = timeout_at(deadline, vault.look()).await;
@@ -110,7 +112,7 @@ pub(super) fn require_right_to_delete(node: &Snapshot, archive: &Album, id: Vaul
         return Ok(());
     }
 
-    let vaults = node.handle.vaults.of(archive.id());
+    let vaults = node.handle.vaults().of(archive.id());
     if !vaults.iter().any(|vault| vault.id == id && vault.have_all_users_left()) {
         let message = "not all members who have used this vault have followed";
         return Err(Failure::new(
@@ -137,7 +139,7 @@ pub(super) async fn find_place(
         return Ok((typed, None));
     }
 
-    let marker = typed.marker().await;
+    let marker = vault_sync::marker_at(&typed).await;
     if marker.is_some_and(|marker| marker.is_of(album)) {
         return Ok((typed, None));
     }
@@ -145,9 +147,10 @@ pub(super) async fn find_place(
     let mut id = None;
     for archive in archives {
         let is_first = marker.is_some_and(|marker| marker.is_of(archive));
-        let place = if is_first { typed.clone() } else { typed.continued_for(archive) };
-        let Some(mut site) =
-            place.marker().await.and_then(|marker| Site::marked(place.clone(), marker, archive))
+        let place = if is_first { typed.clone() } else { vault_sync::continued_place(&typed, archive) };
+        let Some(mut site) = vault_sync::marker_at(&place)
+            .await
+            .and_then(|marker| Site::marked(place.clone(), marker, archive))
         else {
             continue;
         };
@@ -167,13 +170,13 @@ pub(super) async fn find_place(
         id.get_or_insert(continuing::id_in(album, old, marker.id));
     }
 
-    let continued = typed.continued_for(album);
+    let continued = vault_sync::continued_place(&typed, album);
     let is_meant = id.is_some() || Site::is_at(&continued, album).await;
     Ok((if is_meant { continued } else { typed }, id))
 }
 
 pub(super) fn former_vaults_in(node: &Handle, library: &Library) -> Vec<Arc<Vault>> {
-    let mut vaults = node.vaults.all();
+    let mut vaults = node.vaults().all();
     vaults.retain(|vault| vault.followed_album().is_some() && vault.is_in(library));
     vaults
 }
@@ -196,12 +199,12 @@ pub async fn with_purged_files(node: &Handle, album: AlbumId) -> Result<Vec<Form
 
 /// The former vaults that would keep some of these files if the album purged them now.
 pub async fn keeping(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Result<Vec<FormerVault>> {
-    let mut vaults = node.vaults.all();
+    let mut vaults = node.vaults().all();
     vaults.retain(|vault| vault.followed_album() == Some(album));
     if vaults.is_empty() {
         return Ok(Vec::new());
     }
-    node.vaults.loaded().await?;
+    node.vaults().loaded().await?;
 
     let read = move |node: &Snapshot| {
         let describe = |vault: &Arc<Vault>| {
@@ -212,7 +215,7 @@ pub async fn keeping(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Res
                 return None;
             }
 
-            let statuses = node.handle.vaults.statuses(&node.engine, archive);
+            let statuses = node.handle.vaults().statuses(&node.engine, archive);
             let (_, status) = statuses.into_iter().find(|(id, _)| *id == vault.id)?;
             Some(FormerVault {
                 name: status.name,
@@ -231,7 +234,7 @@ pub async fn keeping(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Res
 pub(super) async fn list_former(node: &Handle, albums: Vec<AlbumId>) -> Result<Vec<FormerVault>> {
     let mut list = Vec::new();
 
-    for vault in node.vaults.all() {
+    for vault in node.vaults().all() {
         let Some(followed) = vault.followed_album().filter(|album| albums.contains(album)) else {
             continue;
         };

@@ -1,7 +1,8 @@
 //! Who gets the credentials of a vault. They enter an album only by `add-vault --share`. From then on they are in its signed
 //! history, which every member gets in any role, also after the vault was removed. So letting somebody in asks first.
 
-use node::vaults::Place;
+use remote::Place;
+use vault_sync::HasVaults as _;
 
 use commands_core::common::named::find_member;
 use commands_core::prelude::*;
@@ -41,7 +42,7 @@ pub struct SharedCredentials {
 
 impl SharedCredentials {
     pub(super) fn in_album(node: &Snapshot, album: &Album) -> Vec<Self> {
-        let own_places: Vec<Place> = node.handle.vaults.all().iter().map(|vault| vault.place()).collect();
+        let own_places: Vec<Place> = node.handle.vaults().all().iter().map(|vault| vault.place()).collect();
 
         // Of the facts about one vault, the last live one counts, or else the last of all.
         let mut facts = album.vaults();

@@ -5,7 +5,8 @@
 
 use node::health::jobs::{Job, JobHealth, JobKind};
 use node::household::{CoveredPerson, PersonsHome};
-use node::vaults::Library;
+use vault_sync::HasVaults as _;
+use vault_sync::Library;
 
 use crate::add_library::AddLibrary;
 use crate::remove_vault::{ONLY_THERE, OnlyCopies, RemoveVault};
@@ -31,7 +32,7 @@ impl Command for PassOnVaults {
         let person = PersonsHome { name: self.name, path: self.home };
 
         let mut first_failure = None;
-        for library in node.vaults.libraries() {
+        for library in node.vaults().libraries() {
             if let Err(failure) = pass_on_if_there(node, &library, &person, progress_sender).await {
                 first_failure.get_or_insert(failure);
             }
@@ -121,7 +122,7 @@ pub(super) async fn remove_for_people(
 pub async fn wait_for_keys(node: &Handle, wait: Duration) {
     let node = node.clone();
     let update =
-        platform::tasks::spawn(async move { Box::pin(node::vaults::update_spare_keys_if_due(&node)).await });
+        platform::tasks::spawn(async move { Box::pin(vault_sync::update_spare_keys_if_due(&node)).await });
     let _ = tokio::time::timeout(wait, update).await;
 }
 
@@ -133,5 +134,5 @@ pub fn reports_of_keys(node: &Node) -> Vec<(Job, JobHealth)> {
         let job = Job { name: library.name, ..Job::new(JobKind::Vault, &library.id.hex()) };
         Some((job, JobHealth::failed(Failure::new(Code::Denied, message, failure.hint))))
     };
-    node.handle.vaults.libraries().into_iter().filter_map(report).collect()
+    node.handle.vaults().libraries().into_iter().filter_map(report).collect()
 }

@@ -9,10 +9,13 @@ pub mod add_vault;
 pub mod continued;
 pub mod credentials;
 pub mod for_household;
+mod health;
+pub mod kept_settings;
 pub mod list_vaults;
 pub mod reaching;
 pub mod reading_first;
 pub mod rehearse;
+pub mod rehearsed;
 pub mod remove_vault;
 pub mod second_place;
 pub mod shared_vaults;
@@ -21,75 +24,21 @@ pub mod trust_vault;
 pub mod waiting;
 pub mod words;
 
-use std::io::Read;
 use std::sync::Arc;
 
 use crdt::id::VaultId;
-use node::vaults::{Library, Place, Vault, VaultState, VaultStatus};
-use remote::{Address, Credentials};
+use vault_sync::HasVaults as _;
+use vault_sync::{Library, Vault, VaultState, VaultStatus};
 
 use commands_core::prelude::*;
 
 /// How long a command about vaults waits for the search for the user's further albums in them.
 const SEARCH_WAIT: Duration = Duration::from_secs(120);
-const SECRET_BYTES_MAX: u64 = 16 << 10;
-
-#[derive(Debug, Args)]
-pub struct PlaceFlags {
-    /// The server of an s3:// bucket that is not Amazon's
-    #[arg(long, value_name = "URL", requires = "place")]
-    pub endpoint: Option<String>,
-    /// Read USER:PASSWORD of a share, or KEY:SECRET of a bucket, from FILE
-    #[arg(long, value_name = "FILE", requires = "place")]
-    pub secret_file: Option<PathBuf>,
-}
-
-fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok()
-}
-
-pub fn typed_address(typed: &str, endpoint: Option<&str>, context: &Context<'_>) -> Result<Address> {
-    match Address::parse_typed(typed, endpoint, variable)? {
-        Address::Folder(path) => match paths::make_absolute(&path, context) {
-            path if path.to_str().is_some() => Ok(Address::Folder(path)),
-            _ => Err(Failure::new(Code::Usage, "the path of a vault must be UTF-8", "name another folder")),
-        },
-        address => Ok(address),
-    }
-}
-
-pub fn read_secret_file(file: &std::path::Path, context: &Context<'_>) -> Result<String> {
-    let path = paths::make_absolute(file, context);
-    let mut text = String::new();
-
-    let read =
-        std::fs::File::open(&path).and_then(|file| file.take(SECRET_BYTES_MAX).read_to_string(&mut text));
-    read.map(|_| text).map_err(|error| {
-        let code = if path.exists() { Code::Usage } else { Code::NotFound };
-        let hint = "name a file in UTF-8 with the line USER:SECRET";
-        Failure::new(code, format!("cannot read {}: {error}", path.display()), hint)
-    })
-}
-
-impl PlaceFlags {
-    /// With `album_may_know`, missing credentials are left empty.
-    pub fn place(&self, typed: &str, album_may_know: bool, context: &Context<'_>) -> Result<Place> {
-        let address = typed_address(typed, self.endpoint.as_deref(), context)?;
-        let text = self.secret_file.as_ref().map(|file| read_secret_file(file, context)).transpose()?;
-        let typed =
-            if matches!(address, Address::Bucket { .. }) { address.to_string() } else { typed.to_owned() };
-        let credentials = match Credentials::find(&typed, text.as_deref(), variable) {
-            Err(_) if album_may_know && text.is_none() => Credentials::default(),
-            found => found?,
-        };
-        Ok(Place { address, credentials, is_chosen: true })
-    }
-}
 
 pub async fn statuses(node: &Handle, album: AlbumId) -> Result<Vec<(VaultId, VaultStatus)>> {
-    node.vaults.loaded_for(album).await?;
+    node.vaults().loaded_for(album).await?;
     let read = move |node: &mut Node| {
-        node.engine.album(&album).map(|album| node.handle.vaults.statuses(&node.engine, album))
+        node.engine.album(&album).map(|album| node.handle.vaults().statuses(&node.engine, album))
     };
     Ok(node.with(read).await?.unwrap_or_default())
 }
@@ -104,7 +53,7 @@ struct NamedVault {
 
 /// The place for all albums that has this address or this name.
 fn library_named(node: &Handle, name: &str) -> Result<Library> {
-    let libraries = node.vaults.libraries();
+    let libraries = node.vaults().libraries();
     let normal_name = crdt::name::album_name(name).unwrap_or(name.to_owned());
 
     let by_address = libraries.iter().find(|library| library.place.address.to_string() == name);
@@ -126,7 +75,7 @@ impl NamedVault {
         let album = node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
 
         // An album that is a moment old has yet to get its vault in a place for all albums.
-        node::vaults::refresh(node).await?;
+        vault_sync::refresh(node).await?;
         let (all, normal) =
             (statuses(node, album).await?, crdt::name::album_name(name).unwrap_or(name.to_owned()));
         let Some(&(id, _)) = all.iter().find(|(_, it)| it.name == normal) else {
@@ -145,7 +94,7 @@ impl NamedVault {
         Ok(NamedVault {
             album,
             id,
-            used: node.vaults.of(album).into_iter().find(|it| it.id == id).ok_or(unused),
+            used: node.vaults().of(album).into_iter().find(|it| it.id == id).ok_or(unused),
         })
     }
 }

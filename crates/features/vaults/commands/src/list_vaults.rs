@@ -3,8 +3,9 @@
 //! Effects of `vaults`: moves a file, ends a file.
 
 use node::custody::{Custody, Losses};
-use node::vaults::{Vault, VaultState, VaultStatus, patiently};
 use terminal::time::date_and_time;
+use vault_sync::HasVaults as _;
+use vault_sync::{Vault, VaultState, VaultStatus, patiently};
 
 use crate::continued::FormerVault;
 use crate::credentials::SharedCredentials;
@@ -90,14 +91,14 @@ impl Command for Vaults {
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
         if !self.cached && (self.all_albums || self.check) {
-            let effort = if self.check { node::vaults::Effort::Thorough } else { node::vaults::Effort::Now };
-            node::vaults::search_for_own_albums(node, effort, crate::SEARCH_WAIT).await;
+            let effort = if self.check { vault_sync::Effort::Thorough } else { vault_sync::Effort::Now };
+            vault_sync::search_for_own_albums(node, effort, crate::SEARCH_WAIT).await;
         }
 
         let albums = self.albums(node).await?;
-        node::vaults::refresh(node).await?;
+        vault_sync::refresh(node).await?;
 
-        let vaults: Vec<_> = albums.iter().flat_map(|(_, id)| node.vaults.of(*id)).collect();
+        let vaults: Vec<_> = albums.iter().flat_map(|(_, id)| node.vaults().of(*id)).collect();
         for vault in &vaults {
             if !self.all_albums {
                 vault.note_use();

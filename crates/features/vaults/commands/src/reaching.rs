@@ -3,8 +3,9 @@
 //! The certificate that a person confirms becomes a part of the place's credentials, so it counts for that vault alone. The node
 //! refuses an unknown certificate with a question. After a yes the request comes again, with the certificate's fingerprint.
 
-use node::vaults::Place;
+use remote::Place;
 use remote::{Address, Fingerprint};
+use vault_sync::HasVaults as _;
 
 use commands_core::prelude::*;
 
@@ -76,8 +77,8 @@ pub async fn run<R: NamesPlace>(
 
 /// Takes the region and the certificate from the vault that is at this place already, or from the library around it.
 fn add_what_is_known(node: &Handle, place: &mut Place) {
-    let libraries = node.vaults.libraries().into_iter().map(|library| library.place);
-    let mut known_places = libraries.chain(node.vaults.all().into_iter().map(|vault| vault.place()));
+    let libraries = node.vaults().libraries().into_iter().map(|library| library.place);
+    let mut known_places = libraries.chain(node.vaults().all().into_iter().map(|vault| vault.place()));
     let Some(known) = known_places.find(|known| known.address.contains(&place.address)) else { return };
 
     // The same words must name the same vault again, and not a second one in another region.

@@ -1,15 +1,15 @@
-//! `rehearse`: reads the vaults or a backup as a new computer would. `node::vaults` and `node::backup` do the reading.
+//! `rehearse`: reads the vaults or a backup as a new computer would. `vault_sync` and `backup_files` do the reading.
 //!
 //! Effects of `rehearse`: none.
 
 use std::ffi::OsString;
 
 use messages::Progress;
-use node::vaults::{Effort, update_account_files};
+use vault_sync::{Effort, update_account_files};
 
+pub use crate::rehearsed::RehearsedCopy;
+use crate::rehearsed::vault_groups;
 use commands_core::common::covering;
-pub use commands_core::common::rehearsed::RehearsedCopy;
-use commands_core::common::rehearsed::vault_groups;
 use commands_core::prelude::*;
 
 /// Most albums and faults that a line names.
@@ -85,7 +85,7 @@ async fn rehearse_backup(dir: PathBuf, progress_sender: ProgressSender) -> Resul
         let _ = progress_sender.try_send(Progress::new("reading the backup", done, total, "files"));
         !progress_sender.is_closed()
     };
-    let found = blocking(move || node::backup::rehearse(&dir, &mut report_progress)).await?;
+    let found = blocking(move || backup_files::rehearse(&dir, &mut report_progress)).await?;
 
     for (album, result) in found.albums {
         copy.add(&album, Some(result));
@@ -105,7 +105,7 @@ async fn rehearse_vaults(
     progress_sender: &ProgressSender,
 ) -> Result<RehearsalReport> {
     node.load_whole_home().await?;
-    node::vaults::refresh(node).await?;
+    vault_sync::refresh(node).await?;
 
     let read_albums = |node: &Snapshot| {
         let named = |album: &Album| (album.id(), album.name().to_owned());
@@ -185,7 +185,7 @@ async fn rehearse_vaults(
         hint = "keep your other copies; this computer repairs only the vaults that it uses";
         let mut copy = RehearsedCopy::new("vault", dir.display().to_string());
         let names = albums_left.clone();
-        let found = Box::pin(node::vaults::rehearse_in_folder(node, dir, &names, progress_sender)).await?;
+        let found = Box::pin(vault_sync::rehearse_in_folder(node, dir, &names, progress_sender)).await?;
 
         copy.add_lacking(found.lacking);
         for (album, result) in found.albums {

@@ -2,7 +2,8 @@
 //!
 //! Effects of `remove-vault`: ends a file, ends a place.
 
-use node::vaults::{Choices, choose};
+use vault_sync::HasVaults as _;
+use vault_sync::{Choices, choose};
 
 use crate::NamedVault;
 use crate::add_library::vaults_in;
@@ -98,10 +99,10 @@ impl Command for RemoveVault {
         };
 
         // No original may be freed on a vault's word from the checks below until it is off.
-        let _paused = node::vaults::pause_freeing(node).await?;
+        let _paused = node::keep::pause_freeing(node).await?;
 
         // All are checked before the first is touched.
-        node.vaults.loaded().await?;
+        node.vaults().loaded().await?;
         if delete {
             for vault in &vaults {
                 require_deletable(node, vault, all_albums).await?;
@@ -156,7 +157,7 @@ impl Command for RemoveVault {
 
         // A recovery must not miss an album that was taken out of a library.
         let wait = crate::waiting::ACCOUNT_FILE_WAIT;
-        crate::account_files::update_account_files(node, node::vaults::Effort::IfDue, wait).await;
+        crate::account_files::update_account_files(node, vault_sync::Effort::IfDue, wait).await;
 
         let who = match &removals[..] {
             _ if all_albums => "no album uses",
@@ -201,7 +202,7 @@ impl RemoveVault {
 
 /// Fails if an original would have no place left without these vaults.
 async fn require_other_copies(node: &Handle, vaults: &[NamedVault]) -> Result<()> {
-    node.vaults.loaded().await?;
+    node.vaults().loaded().await?;
 
     let ids: BTreeSet<_> = vaults.iter().map(|vault| vault.id).collect();
     let mut originals = Vec::new();

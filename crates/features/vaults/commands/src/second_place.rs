@@ -1,7 +1,9 @@
 //! Decides what it means when a vault that is in use turns up at a second place.
 
-use node::vaults::{Place, Site};
 use remote::Address;
+use remote::Place;
+use vault_sync::HasVaults as _;
+use vault_sync::Site;
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
 pub(super) enum SecondPlace {
@@ -33,7 +35,7 @@ fn is_same_folder(one: &std::path::Path, other: &std::path::Path) -> bool {
 
 /// Gives a site an id of its own if it is a copy of a vault in use. If it replaces that vault instead, returns the old address.
 pub async fn keep_both_if_copy(node: &node::run::Handle, site: &mut Site) -> Option<String> {
-    let in_use = node.vaults.of(site.album).into_iter().find(|vault| vault.id == site.id)?;
+    let in_use = node.vaults().of(site.album).into_iter().find(|vault| vault.id == site.id)?;
     let old = in_use.place();
     if old.address == site.place().address {
         return None;

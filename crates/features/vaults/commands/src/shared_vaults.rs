@@ -3,21 +3,22 @@
 use std::sync::Arc;
 
 use futures_util::future::join_all;
-use node::vaults::Vault;
+use vault_sync::HasVaults as _;
+use vault_sync::Vault;
 
 use commands_core::prelude::*;
 
 /// Whether other members may have left changes in a vault of this album.
 pub fn has_any(node: &Snapshot, id: AlbumId) -> bool {
-    let is_shared = |album: &Album| album.roles().len() > 1 && !node::vaults::shared_vaults(album).is_empty();
+    let is_shared = |album: &Album| album.roles().len() > 1 && !vault_sync::shared_vaults(album).is_empty();
     node.engine.album(&id).is_some_and(is_shared)
 }
 
 /// Those of the shared vaults that this computer uses.
 pub fn in_use(node: &Snapshot, id: AlbumId) -> Vec<Arc<Vault>> {
-    let shared = node.engine.album(&id).map(node::vaults::shared_vaults).unwrap_or_default();
+    let shared = node.engine.album(&id).map(vault_sync::shared_vaults).unwrap_or_default();
 
-    let mut vaults = node.handle.vaults.of(id);
+    let mut vaults = node.handle.vaults().of(id);
     vaults.retain(|vault| shared.contains_key(&vault.id));
     vaults
 }
@@ -30,7 +31,7 @@ pub async fn read(node: &Handle, id: AlbumId) -> Result<()> {
 
     // Vaults run only while all albums are loaded.
     node.load_whole_home().await?;
-    node::vaults::refresh(node).await?;
+    vault_sync::refresh(node).await?;
 
     let vaults = node.with(move |node| in_use(node, id)).await?;
     let mut looks = Vec::new();

@@ -1,8 +1,9 @@
 //! Waits until an album's vaults have all of this machine, and this machine all of theirs.
 
 use messages::Progress;
-use node::vaults::{Effort, VaultState, VaultStatus, patiently, search_for_own_albums};
 use tokio::time::{Instant, sleep};
+use vault_sync::HasVaults as _;
+use vault_sync::{Effort, VaultState, VaultStatus, patiently, search_for_own_albums};
 
 use crate::account_files::update_account_files;
 use commands_core::prelude::*;
@@ -39,14 +40,14 @@ pub async fn exchange(
     until: Until,
     progress_sender: &ProgressSender,
 ) -> Result<Vec<VaultStatus>> {
-    node::vaults::refresh(node).await?;
+    vault_sync::refresh(node).await?;
 
     if until != Until::Sent {
-        node.vaults.of(album).iter().for_each(|vault| vault.ask_for_listing());
+        node.vaults().of(album).iter().for_each(|vault| vault.ask_for_listing());
     }
 
     let mut albums = BTreeSet::from([album]);
-    for vault in node.vaults.all() {
+    for vault in node.vaults().all() {
         // After a command only its own changes are waited for. It may have changed two albums.
         let is_needed = match until {
             Until::Sent => vault.has_had_changes().await,
@@ -95,8 +96,8 @@ pub async fn exchange_all(
     until: Until,
     progress_sender: &ProgressSender,
 ) -> Result<BTreeMap<AlbumId, Vec<VaultStatus>>> {
-    node::vaults::refresh(node).await?;
-    let vaults: Vec<_> = albums.iter().flat_map(|album| node.vaults.of(*album)).collect();
+    vault_sync::refresh(node).await?;
+    let vaults: Vec<_> = albums.iter().flat_map(|album| node.vaults().of(*album)).collect();
 
     // Before the first exchange begins, so that a login is tried once and not for each album.
     vaults.iter().for_each(|vault| vault.forget_refusal());
@@ -171,13 +172,13 @@ pub async fn fetch_own_albums(node: &Handle, wait: Duration, progress_sender: &P
     let deadline = Instant::now() + wait;
     search_for_own_albums(node, Effort::Now, wait).await;
 
-    let in_libraries = node.vaults.all().into_iter().filter(|vault| vault.library().is_some());
+    let in_libraries = node.vaults().all().into_iter().filter(|vault| vault.library().is_some());
     let mut albums: BTreeSet<AlbumId> = in_libraries.map(|vault| vault.album()).collect();
     if albums.is_empty() {
         return Ok(());
     }
     for album in albums.clone() {
-        node.vaults.loaded_for(album).await?;
+        node.vaults().loaded_for(album).await?;
     }
 
     let keep_incomplete = move |node: &Snapshot| {

@@ -3,6 +3,7 @@
 use std::path::Path;
 
 use node::household::{FIRST_PASSWORD, Household};
+use vault_sync::HasVaults as _;
 
 use commands_core::common::safety::{SafetyCaution, SafetyCautionKind};
 use commands_core::entrances::GalleryFolder;
@@ -10,10 +11,10 @@ use commands_core::prelude::*;
 
 /// The warning, if this home uses a vault and nobody has shown that they have words which open it. It reads the disk.
 pub fn unconfirmed_words(node: &Snapshot) -> Option<SafetyCaution> {
-    let libraries = node.handle.vaults.libraries();
+    let libraries = node.handle.vaults().libraries();
     let name = match libraries.first() {
         Some(library) => library.name.clone(),
-        None => node.handle.vaults.all().first()?.name(),
+        None => node.handle.vaults().all().first()?.name(),
     };
 
     let are_kept_in = |home: &Path| GalleryFolder::of_home(home).are_words_kept();

@@ -105,7 +105,7 @@ impl Node {
     }
 
     /// Remembers what a device calls itself, if that is a valid name, also over a restart.
-    pub(crate) fn learn_label(&mut self, device: PublicKey, label: &str) {
+    pub fn learn_label(&mut self, device: PublicKey, label: &str) {
         // Labels follow the same rules as the names of albums.
         let label = crdt::name::album_name(label).ok();
         let Some(known) = self.known_devices.get_mut(&device).filter(|known| known.label != label) else {

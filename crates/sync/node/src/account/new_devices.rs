@@ -108,7 +108,7 @@ impl Node {
     }
 
     /// Takes in a device that has written into a vault. One that was recovered from a vault may show up nowhere else.
-    pub(crate) fn learn_vault_visitor(&mut self, certificate: Certificate, visit_ms: u64) {
+    pub fn learn_vault_visitor(&mut self, certificate: Certificate, visit_ms: u64) {
         if self.is_unknown_own_device(&certificate)
             && !self.new_devices.is_before_joining(visit_ms)
             && certificate.is_valid()

@@ -53,7 +53,7 @@ impl Snapshot {
 
         (is_only_writer && !has_other_computer)
             || self.engine.receptions(&id).contains(&Reception::Complete)
-            || self.handle.vaults.of(id).iter().any(|vault| vault.has_given_all_ops(album))
+            || self.handle.features.couriers().iter().any(|courier| courier.has_given_all_ops(album))
     }
 
     /// Whether an album may still need an op: it lacks one, or it has not arrived yet.

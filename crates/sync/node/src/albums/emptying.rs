@@ -226,9 +226,9 @@ impl Emptying {
             (gone, self)
         };
         let (gone, this) = handle.read_snapshot(list).await?;
-        let (aside, index) = (handle.blobs.aside(), crate::find::index::of(&handle));
+        let (aside, features) = (handle.blobs.aside(), handle.features.clone());
         blocking(move || aside.sync()).await.map_err(|error| file_failure(&error))?;
-        blocking(move || index.forget(&gone)).await.map_err(|error| file_failure(&error))?;
+        blocking(move || features.forget(&gone)).await.map_err(|error| file_failure(&error))?;
         Ok(this)
     }
 }

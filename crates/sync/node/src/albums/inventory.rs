@@ -80,7 +80,9 @@ impl<'a> Inventory<'a> {
             }
         }
 
-        gaps.extend(node.handle.vaults.gaps(node.incarnation));
+        for courier in node.handle.features.couriers() {
+            gaps.extend(courier.gaps(node.incarnation));
+        }
         gaps
     }
 

@@ -9,7 +9,7 @@ mod clearing;
 mod emptying;
 pub(crate) mod entering;
 mod inventory;
-pub(crate) mod own;
+pub mod own;
 mod quit_lines;
 mod quitting;
 pub(crate) mod telling;
@@ -35,8 +35,9 @@ pub use engine::QUIT_LINE;
 pub use inventory::{Gap, Inventory};
 pub use quit_lines::confirms_quit;
 pub(crate) use quitting::files_only_of;
+pub use quitting::was_ever_quit;
 pub use quitting::{Quit, is_hidden, quit, quit_with_progress, unheard_quits};
-pub(crate) use quitting::{has_given_up_files, has_stored_quit, was_ever_quit};
+pub(crate) use quitting::{has_given_up_files, has_stored_quit};
 pub(crate) use quitting::{is_any_quit_unfinished, note_listing, note_removal, on_entering};
 
 /// The database's space for what large commands did. Its keys begin with the album's id, and are deleted with the album.

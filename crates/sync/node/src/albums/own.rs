@@ -29,7 +29,7 @@ pub(super) type Notes = Arc<BTreeMap<AlbumId, Note>>;
 /// What this computer has learnt of an album that it does not have.
 #[derive(Debug, Clone, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(rename_all = "lowercase")]
-pub(crate) enum Note {
+pub enum Note {
     /// A computer of the user has it in use. `former` are the albums that it continues, the newest first.
     Kept { name: String, former: Vec<AlbumId> },
     /// The user has quit it, was removed from it, or uses its successor.
@@ -40,7 +40,7 @@ pub(crate) enum Note {
 
 impl Note {
     /// What an album's history says about the user. `None` if too little of it is there.
-    pub(crate) fn of(album: &Album, user: UserId, former: impl Iterator<Item = AlbumId>) -> Option<Note> {
+    pub fn of(album: &Album, user: UserId, former: impl Iterator<Item = AlbumId>) -> Option<Note> {
         if !album.has_genesis() {
             return None;
         }
@@ -76,7 +76,7 @@ pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
 }
 
 /// Stores a note, unless the album is here or was quit here.
-pub(crate) fn note(node: &mut Node, id: AlbumId, note: Note) {
+pub fn note(node: &mut Node, id: AlbumId, note: Note) {
     let notes = &node.album_states.notes;
     let known = notes.get(&id);
     let is_news = known.is_none_or(|known| *known != note && note != Note::Unread);
@@ -114,7 +114,7 @@ fn is_stored(node: &Snapshot, id: &AlbumId) -> bool {
 }
 
 /// The albums that the user has given up, here or on another computer.
-pub(crate) fn given_up(node: &Snapshot) -> impl Iterator<Item = AlbumId> {
+pub fn given_up(node: &Snapshot) -> impl Iterator<Item = AlbumId> {
     let states = &node.album_states;
     let quit_here = states.quits.keys().filter(move |id| has_quit(node, id));
     let ended = states.notes.keys().filter(move |id| has_ended(node, id));
@@ -122,7 +122,7 @@ pub(crate) fn given_up(node: &Snapshot) -> impl Iterator<Item = AlbumId> {
 }
 
 /// Whether this computer should have an album of the user's, and does not.
-pub(crate) fn is_lacking(node: &Snapshot, id: &AlbumId) -> bool {
+pub fn is_lacking(node: &Snapshot, id: &AlbumId) -> bool {
     if is_stored(node, id) || has_quit(node, id) || has_ended(node, id) || node.engine.shelf(id).is_some() {
         return false;
     }
@@ -154,7 +154,7 @@ fn noted_former<'a>(node: &'a Snapshot, id: &AlbumId) -> &'a [AlbumId] {
 
 /// Enters the albums that another computer of the user has in use. The storage settings apply as they do to `enter-album`, and the
 /// current album stays. A node that has loaded only one album leaves this to a later call.
-pub(crate) fn enter_noted(node: &mut Node) {
+pub fn enter_noted(node: &mut Node) {
     if node.whole_home().is_none() {
         return;
     }

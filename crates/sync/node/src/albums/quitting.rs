@@ -98,7 +98,7 @@ pub(crate) fn has_given_up_files(node: &Snapshot, id: &AlbumId) -> bool {
 }
 
 /// Whether a quit explains that the database lacks an album. That also holds while the user is entering it again.
-pub(crate) fn was_ever_quit(node: &Snapshot, id: &AlbumId) -> bool {
+pub fn was_ever_quit(node: &Snapshot, id: &AlbumId) -> bool {
     step_of(node, id).is_some()
 }
 

@@ -175,7 +175,7 @@ async fn serve_door<R: Requests>(stream: local::Stream, handle: Handle, running_
         // The update asks the central who has used invitation codes. That is told only while a door watches.
         let _ = handle.with(|node| node.central.request_update()).await;
         handle.enqueue(|node| crate::file_check::tell_untold(node));
-        handle.enqueue(|node| crate::find::sharing::tell_untold(node));
+        handle.enqueue(|node| node.tell_features(crate::feature::NodeEvent::WatcherCame));
         // It holds the home's lock, and would keep the news open after the node has ended.
         drop(handle);
         return send_notices(notices, &mut write_half, &mut reader).await;

@@ -20,13 +20,12 @@ mod verdict;
 
 use std::collections::BTreeSet;
 use std::path::Path;
-use std::sync::Arc;
 
+use crate::feature::Contents;
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{BlobHash, PublicKey, UserId};
 use engine::Copies;
-use vault_format::Survey;
 
 use platform::disk::{disk_number, may_share_disk};
 
@@ -48,7 +47,7 @@ pub struct Custody<'a> {
     /// Each with its bit in the receipts.
     homes: Vec<(u128, HomePlace)>,
     /// Each with the list of what it has.
-    vaults: Vec<(Arc<Survey>, VaultPlace)>,
+    vaults: Vec<(Box<dyn Contents>, VaultPlace)>,
 }
 
 impl<'a> Custody<'a> {
@@ -59,7 +58,8 @@ impl<'a> Custody<'a> {
 
         let mut homes = home_places(node, &copies, is_removed, now);
         archives::cut_off_those_elsewhere(node, album, &mut homes);
-        let vaults = vault_places(node, album, is_removed, now);
+        let copy_places = node.handle.features.copy_places();
+        let vaults = copy_places.iter().flat_map(|place| place.places(node, album, is_removed)).collect();
 
         Custody { node, album, copies, homes, vaults }
     }
@@ -83,7 +83,7 @@ impl<'a> Custody<'a> {
 
     /// The vaults among them.
     pub fn vaults_with(&self, file: &BlobHash) -> impl Iterator<Item = VaultPlace> {
-        self.vaults.iter().filter(move |(survey, _)| survey.holds(*file)).map(|(_, vault)| *vault)
+        self.vaults.iter().filter(move |(contents, _)| contents.holds(file)).map(|(_, vault)| *vault)
     }
 
     pub fn verdict(&self, file: &BlobHash) -> Verdict {
@@ -122,7 +122,7 @@ impl<'a> Custody<'a> {
 
     /// Whether a vault had a file, and has found it missing or damaged.
     pub fn was_lost_by_vault(&self, file: &BlobHash) -> bool {
-        self.vaults.iter().any(|(survey, _)| survey.has_lost(*file))
+        self.vaults.iter().any(|(contents, _)| contents.has_lost(file))
     }
 
     /// The album's vaults that this computer uses.
@@ -141,8 +141,8 @@ impl<'a> Custody<'a> {
                 silent.push(Place::Home(*home));
             }
         }
-        for (survey, vault) in &self.vaults {
-            if is_only_silent(vault.contact) && files().any(|file| survey.holds(file)) {
+        for (contents, vault) in &self.vaults {
+            if is_only_silent(vault.contact) && files().any(|file| contents.holds(&file)) {
                 silent.push(Place::Vault(*vault));
             }
         }
@@ -155,14 +155,15 @@ impl<'a> Custody<'a> {
 pub fn was_removed_from(node: &Snapshot, album: &Album) -> bool {
     let Some(me) = node.user() else { return false };
     let album_says_so = album.role_of(&me) == Role::None && album.members().any(|member| member.user == me);
-    let vault_says_so = || node.handle.vaults.of(album.id()).iter().any(|vault| vault.tells_of_removal());
+    let vault_says_so =
+        || node.handle.features.couriers().iter().any(|courier| courier.tells_of_removal(album.id()));
 
     album_says_so || node.uninvited(album).is_some() || vault_says_so()
 }
 
 /// Whether a copy in this folder may be lost with the home or before it. That is so on the disk of the home, on that of the home's
 /// originals, which may be linked to another disk, and in the temporary folder. Blocks.
-pub(crate) fn is_no_second_disk(folder: &Path, home: &Path) -> bool {
+pub fn is_no_second_disk(folder: &Path, home: &Path) -> bool {
     let originals = home.join("blobs");
 
     may_share_disk(folder, home)
@@ -180,30 +181,6 @@ fn is_temporary(folder: &Path) -> bool {
         temporary_folders.iter().filter_map(|path| platform::dirs::canonical(path).ok());
     temporary_folders
         .any(|temporary| folder.starts_with(&temporary) && disk_number(&folder) == disk_number(&temporary))
-}
-
-/// As [`is_no_second_disk`], for the address of a vault.
-pub(crate) fn is_vault_no_second_disk(address: &remote::Address, home: &Path) -> bool {
-    matches!(address, remote::Address::Folder(folder) if is_no_second_disk(folder, home))
-}
-
-fn vault_places(
-    node: &Snapshot,
-    album: &Album,
-    is_removed: bool,
-    now: u64,
-) -> Vec<(Arc<Survey>, VaultPlace)> {
-    let vaults = node.handle.vaults.of(album.id());
-
-    let mut places = Vec::new();
-    for (position, vault) in vaults.iter().enumerate() {
-        // A disk gets the position of its first vault as its number.
-        let first_there = vaults[..position].iter().position(|other| other.shares_disk_with(vault));
-        let disk = first_there.unwrap_or(position).min(u128::BITS as usize - 1) as u8;
-
-        places.extend(vault.as_place(node, album, disk, is_removed, now));
-    }
-    places
 }
 
 fn home_places(node: &Snapshot, copies: &Copies<'_>, is_removed: bool, now: u64) -> Vec<(u128, HomePlace)> {

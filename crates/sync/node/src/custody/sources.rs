@@ -26,5 +26,5 @@ pub fn is_holder_near(node: &Snapshot, blob: &BlobHash) -> bool {
 
 /// Whether the log of some vault says that it has a file.
 pub fn is_in_any_vault(node: &Snapshot, blob: &BlobHash) -> bool {
-    node.handle.vaults.all().iter().any(|vault| vault.holds(blob))
+    node.handle.features.copy_places().iter().any(|place| place.may_give(blob))
 }

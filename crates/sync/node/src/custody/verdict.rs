@@ -64,7 +64,7 @@ impl Contact {
         self.silence_ms >= SILENT_DAYS * DAY_MS
     }
 
-    pub(super) fn counts(&self) -> bool {
+    pub fn counts(&self) -> bool {
         !self.is_cut_off && !self.is_silent()
     }
 }

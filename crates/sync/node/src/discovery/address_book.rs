@@ -33,7 +33,7 @@ impl Node {
     }
 
     /// As [`Node::learn_device`], but a device of this user's is not announced.
-    pub(crate) fn learn_expected_device(
+    pub fn learn_expected_device(
         &mut self,
         device: PublicKey,
         certificate: Certificate,

@@ -61,7 +61,7 @@ fn kept_more_centrals(db: &Db) -> Result<Vec<String>, Failure> {
 }
 
 /// Stores the further centrals that the user named for this start, so that later starts use them too.
-pub(crate) fn keep_more_centrals(db: &Db, named: &[String]) -> Result<(), Failure> {
+pub fn keep_more_centrals(db: &Db, named: &[String]) -> Result<(), Failure> {
     if kept_more_centrals(db)? == named {
         return Ok(());
     }

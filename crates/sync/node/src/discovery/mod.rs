@@ -5,7 +5,7 @@
 
 pub mod address_book;
 pub mod central;
-pub(crate) mod central_choice;
+pub mod central_choice;
 pub mod internet;
 pub mod lan;
 pub mod more_centrals;

@@ -37,7 +37,7 @@ pub(super) fn report_unreadable(handle: &Handle, blob: BlobHash, error: BlobErro
 }
 
 /// Gives up the files of albums that count as here, although something has deleted them. Returns those files.
-pub(crate) async fn discard_vanished(handle: &Handle) -> Result<BTreeSet<BlobHash>, Failure> {
+pub async fn discard_vanished(handle: &Handle) -> Result<BTreeSet<BlobHash>, Failure> {
     let vanished = |node: &Snapshot| {
         Vec::from_iter(node.engine.blobs_here().filter(|blob| !node.handle.blobs.has(&blob.0)))
     };

@@ -16,7 +16,8 @@ use store::{BlobError, Blobs, CheckPlace, Hash};
 use crate::common::blocking;
 use crate::run::{Handle, Node, clock_ms};
 
-pub(crate) use damage::{discard_vanished, tell_untold};
+pub use damage::discard_vanished;
+pub(crate) use damage::tell_untold;
 
 /// The space of the database with this module's values.
 const SPACE: &str = "file-check";

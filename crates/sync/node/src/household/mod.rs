@@ -12,9 +12,10 @@ use serde::{Deserialize, Serialize};
 
 pub use layout::{FIRST_PASSWORD, Household, PersonsHome};
 pub use measuring::{StoredFile, files_in};
-pub(crate) use moving_out::moved_out_devices;
+pub use moving_out::moved_out_devices;
 pub use moving_out::{note_moving_out, open_to_family};
-pub(crate) use sharing_files::{other_homes, siblings_of};
+pub use sharing_files::other_homes;
+pub use sharing_files::siblings_of;
 pub(crate) use tending::run;
 
 /// Whether a command that covers the whole household, such as `backup`, has worked in one person's home.

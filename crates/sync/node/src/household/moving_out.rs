@@ -24,7 +24,7 @@ pub fn note_moving_out(household: &Household, device: &str) -> io::Result<()> {
 }
 
 /// The keys of the devices that have left, in hex. Blocks.
-pub(crate) fn moved_out_devices(household: &Household) -> BTreeSet<String> {
+pub fn moved_out_devices(household: &Household) -> BTreeSet<String> {
     let text = std::fs::read_to_string(household.folder().join(MARKER)).unwrap_or_default();
     text.lines().map(str::to_owned).collect()
 }

@@ -6,13 +6,13 @@ use store::Siblings;
 
 use super::Household;
 
-pub(crate) fn siblings_of(home: &Path) -> Siblings {
+pub fn siblings_of(home: &Path) -> Siblings {
     let own_home = home.to_owned();
     Siblings::new(Household::of(home).folder(), move || other_homes(&own_home))
 }
 
 /// All homes of the household but this one.
-pub(crate) fn other_homes(own_home: &Path) -> Vec<PathBuf> {
+pub fn other_homes(own_home: &Path) -> Vec<PathBuf> {
     let household = Household::of(own_home);
 
     // If the folder cannot be read, this home only keeps copies of its own.

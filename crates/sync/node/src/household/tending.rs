@@ -6,8 +6,8 @@ use platform::wakeups::Changes;
 
 use super::{Household, moving_out};
 use crate::common::blocking;
+use crate::run::Handle;
 use crate::run::rest::{Lookout, sleep_or_rest};
-use crate::run::{Handle, sleep_to_beat};
 
 const LOOK_INTERVAL: Duration = Duration::from_secs(4);
 
@@ -26,12 +26,7 @@ pub(crate) async fn run(handle: Handle) {
 
         look(&handle, household.clone()).await;
 
-        if handle.vaults.libraries().is_empty() {
-            lookout.sleep_or_rest(LOOK_INTERVAL, || Changes::in_folders(&[household.folder()])).await;
-        } else {
-            // Spare keys may wait for a disk to be plugged in.
-            sleep_to_beat(LOOK_INTERVAL).await;
-        }
+        lookout.sleep_or_rest(LOOK_INTERVAL, || Changes::in_folders(&[household.folder()])).await;
     }
 }
 
@@ -44,6 +39,4 @@ async fn look(handle: &Handle, household: Household) {
     if blocking(read).await {
         let _ = moving_out::open_now(handle).await;
     }
-
-    Box::pin(crate::vaults::update_spare_keys_if_due(handle)).await;
 }

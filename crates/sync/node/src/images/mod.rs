@@ -1,7 +1,9 @@
-//! Importing image files, and showing the images of an album.
+//! Shows the images of an album, and reads the files that become images.
 
-pub mod import;
-pub mod library;
+pub mod album_words;
+pub mod file_bytes;
+pub mod film;
+pub mod name_text;
 pub mod pattern;
-pub mod poster;
+pub mod stripping;
 pub mod view;

@@ -16,7 +16,7 @@ use crate::run::StoredAlbum;
 use crate::{albums, explain_read_error, succession};
 
 /// Enters every stored album that the user has not quit. Of an album and its successors, only the chosen one stays in view. Blocks.
-pub(crate) fn restore(home: &Home, db: &Db) -> Result<(), Failure> {
+pub fn restore(home: &Home, db: &Db) -> Result<(), Failure> {
     // Without an account nobody uses an album. A damaged account is reported at the next start.
     let Ok(Some(account)) = Account::load(home) else { return Ok(()) };
     let user = account.certificate.user();

@@ -4,6 +4,7 @@
 //!
 //! Ops that the database has lost are first taken from the albums' checkpoints. `rescue` deals with what is still lost then.
 
+use crate::feature::{Features, LoadFeature};
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::sync::Arc;
@@ -64,20 +65,13 @@ pub struct UnreadableFile {
     pub why: String,
 }
 
-/// Checks the home in this folder. `progress` is called with how far the check is, and returns `false` to stop it.
+/// Checks the home in this folder, and also returns what was done about lost edits. `progress` is called with how far the check is,
+/// and returns `false` to stop it.
 /// Fails: `busy` while a node runs here, with its pid; `not_found` if there is no home; `disk_full`; other errors of
 /// the disk.
-pub fn check(
-    path: &Path,
-    lock_wait: Duration,
-    progress: &mut dyn FnMut(FsckProgress) -> bool,
-) -> Result<HomeReport, Failure> {
-    check_and_rescue(path, lock_wait, progress).map(|(report, _)| report)
-}
-
-/// As [`check`]. Also returns what was done about lost edits.
 pub fn check_and_rescue(
     path: &Path,
+    features: &[LoadFeature],
     lock_wait: Duration,
     progress: &mut dyn FnMut(FsckProgress) -> bool,
 ) -> Result<(HomeReport, Rescue), Failure> {
@@ -91,7 +85,9 @@ pub fn check_and_rescue(
     if report.rebuilt {
         let (db, _) = Db::open(&home).map_err(|error| error.failure())?;
         albums_in_use::restore(&home, &db)?;
-        rescue.recovered_vaults = crate::vaults::spare_settings::put_back(&home, &db)?;
+        for place in Features::load(features, &home, &db).copy_places() {
+            rescue.recovered_vaults.extend(place.recover_settings(&home, &db)?);
+        }
         crate::custody::further::spare_records::put_back(&home, &db);
     }
 
@@ -221,10 +217,7 @@ fn setting_name(value: &store::BadValue) -> String {
 }
 
 /// Checks the database. If something is wrong, makes a new one from the ops of `spares`, and from what is undamaged.
-pub(crate) fn check_database(
-    home: &Home,
-    spares: &[CheckpointFile],
-) -> Result<(HomeReport, Rescue), Failure> {
+pub fn check_database(home: &Home, spares: &[CheckpointFile]) -> Result<(HomeReport, Rescue), Failure> {
     let mut report = HomeReport::default();
     let verify = |db: &Db| {
         let mut database = db.verify().map_err(|error| error.to_string())?;

@@ -33,6 +33,6 @@ pub(crate) fn load_incarnation(db: &Db) -> Result<Incarnation, Failure> {
 }
 
 /// Makes the next start draw a new incarnation. For a database that may lack ops of this device.
-pub(crate) fn forget(db: &Db) -> Result<(), CommitError> {
+pub fn forget(db: &Db) -> Result<(), CommitError> {
     db.commit_wait(vec![Write::Delete { space: "node", key: b"incarnation".to_vec() }])
 }

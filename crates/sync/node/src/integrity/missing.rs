@@ -4,6 +4,7 @@ use std::collections::BTreeSet;
 use std::path::Path;
 use std::time::Duration;
 
+use crate::feature::{Features, LoadFeature};
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use decoder::explain::ExplainedError as _;
@@ -16,7 +17,7 @@ use crate::common::blocking;
 use crate::keep::awaited::{AWAITED, forget_arrived};
 use crate::keep::fetched::FETCHED;
 use crate::run::{Handle, Node, receive_stored_ops};
-use crate::{albums, explain_home_error, explain_read_error, file_check, keep, vaults};
+use crate::{albums, explain_home_error, explain_read_error, file_check, keep};
 
 /// An original of an album or of its trash, that was not freed, and that is not on this disk.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -31,11 +32,16 @@ pub struct MissingOriginal {
 }
 
 /// Looks in a home in which no node runs. Blocks.
-pub fn in_resting_home(path: &Path, lock_wait: Duration) -> Result<Vec<MissingOriginal>, Failure> {
+pub fn in_resting_home(
+    path: &Path,
+    features: &[LoadFeature],
+    lock_wait: Duration,
+) -> Result<Vec<MissingOriginal>, Failure> {
     let home = Home::open(path, lock_wait).map_err(|error| explain_home_error(&error))?;
     let (db, _) = Db::open(&home).map_err(|error| error.failure())?;
 
-    find(path, &db, &Blobs::open(&home), &BTreeSet::new())
+    let features = Features::load(features, &home, &db);
+    find(path, &db, &Blobs::open(&home), &features, &BTreeSet::new())
 }
 
 /// Looks in the home of a running node, which then fetches them again.
@@ -46,18 +52,18 @@ pub async fn in_running_home(handle: &Handle) -> Result<Vec<MissingOriginal>, Fa
         (node.home.path().to_owned(), node.db().clone())
     };
     let (path, db) = handle.with(store_receipts).await?;
-    let blobs = handle.blobs.clone();
+    let (blobs, features) = (handle.blobs.clone(), handle.features.clone());
 
     let find_in_database = move || {
         // Batches are stored in order, so an empty one waits for the receipts.
         let _ = db.commit_wait(Vec::new());
-        find(&path, &db, &blobs, &vanished)
+        find(&path, &db, &blobs, &features, &vanished)
     };
     blocking(find_in_database).await
 }
 
 /// Reads an album from the database, without a node.
-pub(crate) fn read_album(db: &Db, id: AlbumId) -> Result<Album, Failure> {
+pub fn read_album(db: &Db, id: AlbumId) -> Result<Album, Failure> {
     let mut album = Album::empty(id);
     receive_stored_ops(db, &mut album, 0).map_err(explain_read_error)?;
     Ok(album)
@@ -96,6 +102,7 @@ fn find(
     home: &Path,
     db: &Db,
     blobs: &Blobs,
+    features: &Features,
     vanished: &BTreeSet<BlobHash>,
 ) -> Result<Vec<MissingOriginal>, Failure> {
     let (policy, limits) = keep::read_choices(db)?;
@@ -119,7 +126,8 @@ fn find(
             continue;
         }
 
-        let is_in_vault = vaults::stored_contents(db, &album);
+        let places = features.copy_places();
+        let contents: Vec<_> = places.iter().flat_map(|place| place.stored_contents(db, &album)).collect();
 
         for Entry { file, name, was_added_here, in_trash } in entries_of(&album, device) {
             if blobs.has(&file.0) && !vanished.contains(&file) {
@@ -127,7 +135,7 @@ fn find(
             }
 
             // A file is freed only if another place has it.
-            let has_other_copy = is_on_other_device(&file) || is_in_vault(&file);
+            let has_other_copy = is_on_other_device(&file) || contents.iter().any(|place| place.holds(&file));
             let may_be_freed = has_other_copy && (has_limit || policy.previews_only.contains(&id));
             if may_be_freed && !in_trash {
                 given_up.insert(file);

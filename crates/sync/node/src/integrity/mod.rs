@@ -1,7 +1,7 @@
 //! Checks a home as a whole: whether something in it is damaged or missing, and whether its database is a copy.
 
-pub(crate) mod albums_in_use;
+pub mod albums_in_use;
 pub mod fsck;
-pub(crate) mod incarnation;
+pub mod incarnation;
 pub mod missing;
 pub mod rescue;

@@ -52,7 +52,7 @@ pub struct SignedInvite {
 
 /// Why a device does not answer for an invite.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, thiserror::Error)]
-pub(crate) enum CannotAnswer {
+pub enum CannotAnswer {
     #[error("an invite into another album")]
     OtherAlbum,
     #[error("an invite whose time is over")]
@@ -119,7 +119,7 @@ pub fn role_needed_to_give(role: Role) -> Role {
 
 /// Checks against this device's copy of the album whether its user (`own_user`) may answer for an invite, which the
 /// device `inviter` has signed. `now` is in milliseconds since 1970.
-pub(crate) fn check_may_answer(
+pub fn check_may_answer(
     invite: &Invite,
     inviter: &Certificate,
     album: &Album,

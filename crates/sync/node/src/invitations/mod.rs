@@ -35,6 +35,7 @@ pub mod giving_back;
 pub mod hosting;
 pub mod invite;
 pub mod invite_words;
+pub mod links;
 pub mod locate;
 pub mod nearby;
 pub mod own_codes;

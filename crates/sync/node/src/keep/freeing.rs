@@ -176,11 +176,15 @@ pub(super) async fn free_group(
 ) -> Result<u64, Failure> {
     let whole_home = handle.require_whole_home().await?;
     let blobs: Vec<BlobHash> = group.iter().map(|spare| spare.blob).collect();
-    Box::pin(crate::find::index::read_cameras_of(handle, blobs.clone())).await;
+    let features: Vec<_> = handle.features.iter().collect();
+    for feature in features {
+        feature.before_freeing(handle, &blobs).await;
+    }
+
     let begin = move |node: &mut Node| node.engine.begin_freeing(&blobs, rule);
     let mut freeing = proofs::gather(handle, handle.with(begin).await?, &mut BTreeSet::new()).await?;
-    for vault in handle.vaults.all() {
-        reasons.extend(Box::pin(vault.prove(&mut freeing)).await);
+    for place in handle.features.copy_places() {
+        reasons.extend(place.prove(&mut freeing).await);
     }
     let end = move |node: &mut Node| {
         let deleted = super::delete(&node.handle, node.engine.permit_freeing(&freeing), whole_home);

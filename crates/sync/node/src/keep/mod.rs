@@ -290,6 +290,11 @@ pub(crate) fn store_receipts(node: &mut Node, is_last: bool) -> usize {
     count
 }
 
+/// Waits until nothing is being freed. Nothing is freed until the result is dropped.
+pub async fn pause_freeing(handle: &crate::run::Handle) -> Result<impl Send + use<>, messages::Failure> {
+    Ok(handle.with(|node| node.keep.pause()).await?.await)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -258,7 +258,7 @@ pub async fn borrow(handle: &Handle, blobs: Vec<BlobHash>) -> Result<bool, Failu
     // A missing file may be in a vault, and making room for it concerns all albums.
     if handle.is_partly_loaded() && blobs.iter().any(|blob| !handle.blobs.has(&blob.0)) {
         handle.load_whole_home().await?;
-        handle.vaults.loaded().await?;
+        handle.features.copy_places_loaded().await?;
     }
 
     let mut has_room = true;

@@ -16,6 +16,7 @@
 mod migration;
 mod one_album;
 mod rest;
+pub mod restored;
 mod stored_state;
 mod stubs;
 

@@ -69,7 +69,8 @@ impl OneAlbum {
         }
 
         // Vaults run only on the whole home, and an edit has to reach them.
-        if self.usage == AlbumUse::Edits && node.handle.vaults.may_take(album) {
+        let couriers = node.handle.features.couriers();
+        if self.usage == AlbumUse::Edits && couriers.iter().any(|courier| courier.may_carry(album)) {
             return false;
         }
 

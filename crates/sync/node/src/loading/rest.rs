@@ -8,8 +8,8 @@ use tokio::task::JoinSet;
 
 use super::Stubs;
 use super::stored_state::list_image_files;
-use crate::background::keep_running;
 use crate::common::{Stage, blocking};
+use crate::feature::keep_running;
 use crate::run::{Handle, Node, StoredAlbum, releasing_memory};
 use crate::startup::start_chores;
 

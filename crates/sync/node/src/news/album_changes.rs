@@ -76,7 +76,8 @@ pub(crate) fn report_changes(node: &mut Node, id: AlbumId, changes: &[Change], b
     }
     let told = node.told_membership.get(&id).copied();
     let central_is_ahead = central_had_told || told == Some(ToldMembership::Welcomed);
-    let came_by_link = changes.iter().any(is_my_role) && node.handle.vaults.came_by_link(id);
+    let came_by_link = changes.iter().any(is_my_role)
+        && node.handle.features.couriers().iter().any(|courier| courier.came_by_link(id));
     let mut own_membership = OwnMembership { told, central_is_ahead, came_by_link };
     let causes = if by_me { vec![me; changes.len()] } else { causes_of(album, changes) };
 

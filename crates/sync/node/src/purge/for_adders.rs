@@ -192,7 +192,7 @@ pub(crate) fn owed_at_quit(node: &Snapshot, album: &Album) -> Vec<PurgedUnasked>
 }
 
 /// What has to be set aside before these files leave a vault.
-pub(crate) fn owed_by_vault(node: &Snapshot, files: impl Iterator<Item = BlobHash>) -> Vec<KeptPhoto> {
+pub fn owed_by_vault(node: &Snapshot, files: impl Iterator<Item = BlobHash>) -> Vec<KeptPhoto> {
     let purger = &node.purging.purger;
     let is_owed = |photo: &PurgedUnasked| {
         let is_confirmed = node.purging.confirmations.has(photo);

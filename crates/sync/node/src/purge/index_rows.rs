@@ -1,4 +1,4 @@
-//! Takes purged files out of the index. That reads all its tables, so it happens off the loop, after the files are deleted.
+//! Has the features forget purged files. The index of the search reads all its tables for that, so it happens off the loop, after the files are deleted.
 //!
 //! At a start all purged files are due again. A stored *mark* of those that have left the index spares it the pass.
 
@@ -39,7 +39,7 @@ fn add_hash(sum: u64, [a, b, c, d, e, f, g, h, ..]: [u8; 32]) -> u64 {
 
 impl Purging {
     /// For rows that were stored after their files had been deleted.
-    pub(crate) fn forget_rows_soon(&mut self, files: &[BlobHash]) {
+    pub(super) fn forget_rows_soon(&mut self, files: &[BlobHash]) {
         if !files.is_empty() {
             self.index_rows.add(files);
             self.wake.notify_one();
@@ -71,8 +71,8 @@ pub(super) async fn forget(handle: &Handle) {
         node.readable.purging.due_with_mark(&node.readable.engine, &db)
     });
     let Ok(Some((files, mark))) = due.await else { return };
-    let index = crate::find::index::of(handle);
-    let result = blocking(move || index.forget(&files).map(|()| files)).await;
+    let features = handle.features.clone();
+    let result = blocking(move || features.forget(&files).map(|()| files)).await;
     let noted = super::with(handle, move |purging, _, _| match result {
         Ok(files) => {
             files.iter().for_each(|file| _ = purging.index_rows.due.remove(file));

@@ -9,8 +9,8 @@ mod confirmations;
 pub mod for_adders;
 mod index_rows;
 pub mod keepers;
-pub(crate) mod own_photos;
-mod removed_files;
+pub mod own_photos;
+pub mod removed_files;
 mod reports;
 mod stored_timers;
 
@@ -323,6 +323,20 @@ pub fn progress(node: &Snapshot, album: &AlbumId, op: &HeaderHash) -> Progress {
 pub fn has_taken(node: &Node, blob: &BlobHash) -> bool {
     (node.purging.purger.has_deleted(blob) || crate::common::was_deleted_by_quitting(node, blob))
         && !node.handle.blobs.has(&blob.0)
+}
+
+/// Knows which purges are due, and which files they have deleted.
+pub fn purger(node: &Snapshot) -> &Purger {
+    node.purging.purger()
+}
+
+/// For files of which a feature has just stored something. If a purge has taken some meanwhile, the features forget them again. A
+/// purge that comes after this check finds what was stored.
+pub fn forget_if_purged(handle: &Handle, mut files: Vec<BlobHash>) {
+    handle.enqueue(move |node| {
+        files.retain(|file| has_taken(node, file));
+        node.purging.forget_rows_soon(&files);
+    });
 }
 
 /// Curators can call a purge back only if they hear of it in time.

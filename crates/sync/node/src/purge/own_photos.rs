@@ -33,7 +33,7 @@ pub(super) const ROUND_MAX: Duration = Duration::from_secs(2);
 
 /// A photo that has yet to be set aside.
 #[derive(Clone, PartialEq)]
-pub(crate) struct KeptPhoto {
+pub struct KeptPhoto {
     album: AlbumId,
     purged: PurgedUnasked,
     /// Whether its adder seems to have it, and only has not confirmed that yet. That is worth no notice.
@@ -70,17 +70,17 @@ impl KeptPhoto {
     }
 
     /// All of the user's own, whether their files are here or not.
-    pub(crate) fn own(node: &Snapshot) -> Vec<KeptPhoto> {
+    pub fn own(node: &Snapshot) -> Vec<KeptPhoto> {
         let photos = node.purging.purger.to_set_aside(&node.engine);
         photos.map(|(album, purged)| KeptPhoto::new(album, purged)).collect()
     }
 
-    pub(crate) fn file(&self) -> BlobHash {
+    pub fn file(&self) -> BlobHash {
         self.purged.image.hash
     }
 
     /// Sets it aside from the store, or from a temporary file that has its bytes.
-    pub(crate) async fn set_aside(&self, handle: &Handle, source: Option<PathBuf>) -> Result<(), Failure> {
+    pub async fn set_aside(&self, handle: &Handle, source: Option<PathBuf>) -> Result<(), Failure> {
         let Some(folder) = copy_aside(handle, self.album, self.purged.image.clone(), source).await? else {
             return Ok(());
         };
@@ -118,7 +118,7 @@ async fn copy_aside(
     let (file, name) = (image.hash, image.name.clone());
     let describe = move |node: &Snapshot| {
         let album = node.engine.album(&album)?;
-        let mut words = crate::images::library::album_words(node, album, &image);
+        let mut words = crate::images::album_words::album_words(node, album, &image);
 
         // The boxes are those of the upright picture, and a sidecar would need those of the stored one.
         words.people.iter_mut().for_each(|person| person.area = None);
@@ -199,7 +199,7 @@ pub(super) async fn set_aside_stored(handle: &Handle, owed: Vec<KeptPhoto>) -> R
 }
 
 /// Tells the user that these photos have been set aside.
-pub(crate) fn tell_of(node: &Node, photos: &[KeptPhoto]) {
+pub fn tell_of(node: &Node, photos: &[KeptPhoto]) {
     let me = node.user();
     let (own, others): (Vec<_>, Vec<_>) =
         photos.iter().cloned().partition(|photo| Some(photo.purged.adder) == me);

@@ -27,7 +27,7 @@ impl RunningCommands {
 
     /// Waits until no command is running and none has run for a while, or until the first short pause if they follow
     /// each other without end.
-    pub(crate) async fn wait_for_pause(&self) {
+    pub async fn wait_for_pause(&self) {
         if super::rest::is_resting() && !self.has_any() {
             return;
         }

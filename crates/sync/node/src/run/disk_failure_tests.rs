@@ -49,6 +49,7 @@ pub(crate) fn start(dir: &std::path::Path) -> (Handle, tokio::task::JoinHandle<R
         config,
         account: Some(account),
         incarnation,
+        features: Default::default(),
         seed: [7; 32],
     });
     node.open_albums(None).unwrap();

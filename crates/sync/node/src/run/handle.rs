@@ -11,7 +11,7 @@ use tokio::sync::{broadcast, mpsc, oneshot};
 
 use super::Node;
 use crate::common::{AnyResult, blocking};
-use crate::find::Finding;
+use crate::feature::Features;
 use crate::health::traffic_counters::BlobTraffic;
 use crate::run::activity::RunningCommands;
 
@@ -34,17 +34,17 @@ pub struct Handle {
     pub(super) notices: broadcast::Sender<Notice>,
     /// The store of images' bytes.
     pub blobs: Blobs,
-    pub(crate) parts: crate::storage::blobs::OpenParts,
+    pub parts: crate::storage::blobs::OpenParts,
     pub decoder: Decoder,
     pub strip_gps: crate::strip_gps::StripGps,
     /// Counts the bytes of images that were sent and received.
     pub blob_traffic: BlobTraffic,
     pub running_commands: RunningCommands,
-    pub(crate) finding: Arc<Finding>,
-    pub vaults: crate::vaults::Vaults,
+    pub features: Features,
+    pub(crate) merged_timeline: Arc<crate::photos::scope::KeptTimeline>,
     pub(crate) job_records: crate::health::jobs::JobRecords,
     pub(crate) watched_folders: std::sync::Arc<parking_lot::Mutex<crate::health::jobs::WatchedFolders>>,
-    pub(crate) further: crate::custody::further::FurtherState,
+    pub further: crate::custody::further::FurtherState,
     pub(crate) offline: crate::access::offline::OfflineSwitch,
     pub(crate) loading: crate::common::Loading,
     pub(crate) successions: crate::succession::Successions,
@@ -107,7 +107,7 @@ impl Handle {
     }
 
     /// Whether a prompt or `watch` shows notices to a person now.
-    pub(crate) fn has_watchers(&self) -> bool {
+    pub fn has_watchers(&self) -> bool {
         self.notices.receiver_count() > 0
     }
 

@@ -93,7 +93,8 @@ impl Node {
         }
 
         // Vaults run only while all albums are loaded.
-        let are_vaults_read = self.whole_home().is_none() || self.handle.vaults.are_read_lately(began_ms);
+        let are_vaults_read = self.whole_home().is_none()
+            || self.handle.features.couriers().iter().all(|courier| courier.is_read_lately(began_ms));
         let has_all_news = self.holding_back.awaited() == Awaited::Vaults && are_vaults_read;
         if !has_all_news && waited < WAIT_MAX {
             return true;
@@ -111,7 +112,7 @@ impl Node {
 
 impl Handle {
     /// Waits until the central has been asked for news, or is no longer waited for.
-    pub(crate) async fn wait_for_news_from_central(&self) {
+    pub async fn wait_for_news_from_central(&self) {
         if let Ok(mut awaited) = self.with(|node| node.holding_back.subscribe()).await {
             let _ = awaited.wait_for(|awaited| *awaited > Awaited::Central).await;
         }

@@ -19,8 +19,7 @@ use tokio::sync::mpsc;
 use super::{Awaited, Node};
 use crate::access::shut_out::exchange;
 use crate::albums::telling;
-use crate::custody::further::told_vaults;
-use crate::find::sharing;
+use crate::feature::{NodeEvent, PeerRequest};
 use crate::news::copied_home::LinkEnd;
 use crate::stage::Stages;
 use crate::{account::devices, account::returning, health::computers, news, purge, verify::version_audit};
@@ -91,8 +90,7 @@ impl Node {
                 telling::on_link_up(self, peer);
                 returning::on_link_up(self, peer);
                 self.purging.on_link_up(peer);
-                sharing::on_link_up(self, peer);
-                told_vaults::on_link_up(self, peer);
+                self.tell_features(NodeEvent::LinkUp(peer));
             }
             net::Event::LinkDown { peer, reason } => {
                 let end = self.copied_homes.note_link_end(peer, &reason, self.now());
@@ -139,13 +137,10 @@ impl Node {
                     .keep
                     .answer(&mut self.readable.engine, &self.readable.handle, peer, &body, reply);
             }
-            net::Event::Request { peer, body, reply } if ::find::exchange::is_request(&body) => {
-                sharing::answer(self, peer, &body, reply);
-            }
-            net::Event::Request { peer, body, reply } if told_vaults::is_request(&body) => {
-                told_vaults::answer(self, peer, &body, reply);
-            }
             net::Event::Request { peer, body, reply } => {
+                let unanswered = self.offer_to_features(PeerRequest { peer, body, reply });
+                let Some(PeerRequest { peer, body, reply }) = unanswered else { return };
+
                 self.last_call += 1;
                 let call = CallId(self.last_call);
                 self.pending_calls.insert(call, reply.patient());
@@ -167,7 +162,7 @@ impl Node {
         self.remove_from_stages(peer);
         telling::on_link_down(self, &peer);
         returning::on_link_down(self, &peer);
-        sharing::on_link_down(self, &peer);
+        self.tell_features(NodeEvent::LinkDown(peer));
         self.feed(Event::LinkDown { peer });
     }
 

@@ -8,8 +8,8 @@
 //! The structs [`Node`] and [`Snapshot`] are in `state`. The actions are done in `storage` (the database), `links` (messages to all members) and
 //! `peer_requests` (requests to and from one peer).
 //!
-//! Some turns grow with an album (docs/internals/performance.md, "A life's photos"): its first purge, a link with a program too old
-//! for `stock`, a member who leaves one of several shared albums, and a disk that fills up. Each new link passes over the trash.
+//! Some turns grow with an album (docs/internals/performance.md, "A life's photos"): its first purge, a member
+//! who leaves one of several shared albums, and a disk that fills up. Each new link passes over the trash.
 
 pub mod activity;
 mod beat;
@@ -34,6 +34,7 @@ pub mod watchdog;
 
 use std::time::{Duration, Instant};
 
+use crate::feature::NodeEvent;
 use engine::wire::{Call, decode_call};
 use engine::{Action, Event, Outcome};
 use messages::Failure;
@@ -237,7 +238,6 @@ impl Node {
                     crate::succession::on_changes(self, album);
                     albums::on_changes(self, album, &changes, mine);
                     news::report_changes(self, album, &changes, mine);
-                    crate::find::duplicates::rescue::on_changes(&self.handle, album, &changes, mine);
                     crate::overruled::on_changes(self, album, &changes);
                     crate::carried::on_changes(self, album);
                     let name_of = |user: &_| self.name_of(user);
@@ -247,7 +247,7 @@ impl Node {
                         crate::news::report(self, Some(album.name().to_owned()), news);
                     }
                     version_audit::note_new_versions(self, album, &changes);
-                    crate::find::sharing::wake(&self.handle);
+                    self.tell_features(NodeEvent::AlbumChanged { album, changes: &changes, by_me: mine });
                 }
                 Action::Arrived { album, blob } => {
                     crate::keep::fetched::note(self, album, blob);

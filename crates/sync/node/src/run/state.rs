@@ -34,7 +34,7 @@ use crate::common::{KnownDevice, Loading};
 use crate::custody::Housemates;
 use crate::discovery::central::CentralState;
 use crate::discovery::internet::Internet;
-use crate::find::Finding;
+use crate::feature::Features;
 use crate::health::traffic_counters::{BlobTraffic, CounterBaseline};
 use crate::invitations::answer::Codes;
 use crate::keep::Keep;
@@ -135,7 +135,7 @@ pub struct Node {
     pub(super) current_change: Option<super::ChangeId>,
     /// Has all connections with peers; `None` while nobody is logged in.
     pub net: Option<Net>,
-    pub(crate) rate_limits: net::RateLimits,
+    pub rate_limits: net::RateLimits,
     /// With whom links are kept.
     pub(crate) swarm: Swarm,
     /// For each linked peer, how long its last answers took to begin.
@@ -227,6 +227,7 @@ pub struct NodeParts {
     pub config: Config,
     pub account: Option<Account>,
     pub incarnation: Incarnation,
+    pub features: Features,
     /// Random bytes for the engine's own random choices.
     pub seed: [u8; 32],
 }
@@ -238,7 +239,7 @@ impl Node {
         let (peer_inputs_sender, peer_inputs) = mpsc::channel(PEER_INPUTS_MAX);
         let (net_events_sender, net_events) = mpsc::channel(PEER_INPUTS_MAX);
         let (notices, _) = broadcast::channel(NOTICES_KEPT);
-        let NodeParts { home, db, blobs, config, account, incarnation, seed } = parts;
+        let NodeParts { home, db, blobs, config, account, incarnation, features, seed } = parts;
         let handle = Handle {
             inputs: inputs_sender,
             notices,
@@ -248,8 +249,8 @@ impl Node {
             parts: OpenParts::default(),
             blob_traffic: BlobTraffic::default(),
             running_commands: RunningCommands::default(),
-            finding: Arc::new(Finding::new(&home)),
-            vaults: crate::vaults::Vaults::load(&db),
+            features,
+            merged_timeline: Arc::default(),
             job_records: crate::health::jobs::JobRecords::load(&db),
             watched_folders: Default::default(),
             further: Default::default(),

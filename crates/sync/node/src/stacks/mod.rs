@@ -25,7 +25,7 @@ use parking_lot::Mutex;
 use serde::{Deserialize, Serialize};
 
 use self::pairs::PairFinder;
-pub(crate) use self::pairs::may_be_one_shot;
+pub use self::pairs::may_be_one_shot;
 pub use self::pairs::{is_raw, stem};
 use self::parted::Parted;
 pub use self::people::PhotoPeople;

@@ -143,7 +143,7 @@ fn is_zone(seconds: u64) -> bool {
 }
 
 /// Whether the dates of two files allow that they are of one shot.
-pub(crate) fn may_be_one_shot(one: &Image, other: &Image) -> bool {
+pub fn may_be_one_shot(one: &Image, other: &Image) -> bool {
     let has_film = [one, other].iter().flat_map(|it| &it.shape).any(|it| it.media.starts_with("video/"));
     one.taken.as_deref().zip(other.taken.as_deref()).is_none_or(|(one, other)| {
         let apart = seconds_since_1970(one).abs_diff(seconds_since_1970(other));

@@ -131,7 +131,7 @@ impl<'a> PhotoPeople<'a> {
     }
 
     /// Where people who were forgotten are in a file.
-    pub(crate) fn forgotten_areas(&self, file: &BlobHash) -> Vec<Area> {
+    pub fn forgotten_areas(&self, file: &BlobHash) -> Vec<Area> {
         let mut areas = Vec::new();
         for source in self.sources(file) {
             let in_source = self.album.forgotten_areas(&source).into_iter();

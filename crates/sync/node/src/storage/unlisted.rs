@@ -29,7 +29,7 @@ fn has_note(db: &Db, incarnation: &[u8]) -> bool {
 }
 
 /// Whether the database may have lost edits since it was last known to list all files.
-pub(crate) fn may_have_lost_edits(db: &Db) -> bool {
+pub fn may_have_lost_edits(db: &Db) -> bool {
     let incarnation = db.get(SPACE, b"incarnation").ok().flatten();
     incarnation.is_none_or(|incarnation| !has_note(db, &incarnation))
 }

@@ -1,7 +1,7 @@
 //! An album's *timeline*: its stacks and single files by the day taken, the newest first. Sorting takes a pass over the album, so
 //! [`current`] keeps the result until entries, their names or their dates change.
 
-mod film_lengths;
+pub mod film_lengths;
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, OnceLock};

@@ -173,7 +173,7 @@ fn hint_for_no_command(typed: &str) -> Option<String> {
     }
 
     match file_extension(typed)?.to_ascii_lowercase().as_str() {
-        extension if node::images::import::IMAGE_ENDINGS.contains(&extension) => {
+        extension if album_import::IMAGE_ENDINGS.contains(&extension) => {
             Some(format!("`calotype add-image {quoted}` adds it to the album"))
         }
         _ => Some(format!("`calotype demo {quoted}` plays a story, and `calotype < {quoted}` runs a script")),

@@ -6,8 +6,8 @@
 use std::path::PathBuf;
 use std::pin::Pin;
 
+use album_import::exclusion_doubts;
 use messages::{Code, Failure};
-use node::images::import::exclusion_doubts;
 use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
@@ -25,7 +25,6 @@ use commands_core::prelude::blocking;
 use commands_core::selection::select::TieReport;
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
-use editing_commands::editing::filter::merging;
 use gallery_api::page_command::{InAllAlbums, PageCommand};
 use members_commands::people::invite::Invite;
 use publish_commands::change_link::ChangeLink;
@@ -41,16 +40,7 @@ pub fn start(
     start_choices: node::StartChoices,
     need: Option<OneAlbum>,
 ) -> Pin<Box<dyn Future<Output = Result<RunningNode>> + Send>> {
-    // A restored home is noticed before any of its links is touched.
-    let tasks = vec![
-        backup_commands::first_start::TASK,
-        publish_commands::keeper::START_TASK,
-        publish_commands::keeper::TASK,
-        succession_commands::keeper::TASK,
-        vaults_commands::account_files::TASK,
-        merging::TASK,
-    ];
-    Box::pin(node::start::<ReceivedRequest>(config, start_choices, need, tasks))
+    Box::pin(node::start::<ReceivedRequest>(config, start_choices, need, super::node_features()))
 }
 
 /// A request that has come over the socket.

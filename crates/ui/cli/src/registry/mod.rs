@@ -19,32 +19,38 @@ use messages::{Code, Failure};
 pub use self::in_node::{carry_out, start};
 use commands_core::arguments::context::Context;
 use commands_core::command::{
-    DoorTask, Entry, Request, RequestEntry, Result, SentRequest, TypedEntry, Words,
+    DoorTask, Entry, FeatureEntry, Request, RequestEntry, Result, SentRequest, TypedEntry, Words,
 };
 use gallery_api::page_command::InAllAlbums;
 
-/// Within a group, the help lists the commands in this order.
-static TABLES: &[&[Entry]] = &[
-    albums_commands::table::COMMANDS,
-    editing_commands::table::COMMANDS,
-    search_commands::table::COMMANDS,
-    members_commands::table::COMMANDS,
-    storage_commands::table::COMMANDS,
-    vaults_commands::table::COMMANDS,
-    guests_commands::table::COMMANDS,
-    publish_commands::table::COMMANDS,
-    phones_commands::table::COMMANDS,
-    succession_commands::table::COMMANDS,
-    history_commands::table::COMMANDS,
-    backup_commands::table::COMMANDS,
-    status_commands::table::COMMANDS,
-    quitting_commands::table::COMMANDS,
-    gallery_api::table::COMMANDS,
-    table::COMMANDS,
+/// A new feature needs one line here. Within a group, the help lists the commands in this order, and the node starts the tasks in it.
+/// So `backup` notices a restored home before `publish` touches any of its links.
+static FEATURES: &[&FeatureEntry] = &[
+    &albums_commands::table::FEATURE,
+    &editing_commands::table::FEATURE,
+    &search_commands::table::FEATURE,
+    &members_commands::table::FEATURE,
+    &storage_commands::table::FEATURE,
+    &vaults_commands::table::FEATURE,
+    &guests_commands::table::FEATURE,
+    &backup_commands::table::FEATURE,
+    &publish_commands::table::FEATURE,
+    &phones_commands::table::FEATURE,
+    &succession_commands::table::FEATURE,
+    &history_commands::table::FEATURE,
+    &status_commands::table::FEATURE,
+    &quitting_commands::table::FEATURE,
+    &gallery_api::table::FEATURE,
+    &table::FEATURE,
 ];
 
+/// The parts of all features that run in the node.
+pub fn node_features() -> Vec<node::feature::LoadFeature> {
+    FEATURES.iter().flat_map(|feature| feature.in_node).copied().collect()
+}
+
 fn entries() -> impl Iterator<Item = &'static Entry> {
-    TABLES.iter().copied().flatten()
+    FEATURES.iter().flat_map(|feature| feature.commands)
 }
 
 /// The commands that can be typed at every door, in the order of the help.

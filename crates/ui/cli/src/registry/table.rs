@@ -1,11 +1,14 @@
 //! The commands of this crate, and the requests of the core.
 
 use crate::cli::watch;
-use commands_core::command::{Entry, Group};
+use commands_core::command::{Entry, FeatureEntry, Group};
 use commands_core::control::{FollowMessages, Watch};
 
-pub(crate) static COMMANDS: &[Entry] = &[
-    Entry::typed::<watch::Arguments>("watch", Group::Sharing),
-    Entry::request::<Watch>(),
-    Entry::request::<FollowMessages>(),
-];
+pub(crate) static FEATURE: FeatureEntry = FeatureEntry {
+    in_node: &[],
+    commands: &[
+        Entry::typed::<watch::Arguments>("watch", Group::Sharing),
+        Entry::request::<Watch>(),
+        Entry::request::<FollowMessages>(),
+    ],
+};

@@ -8,9 +8,9 @@
 use std::io::Read as _;
 use std::path::Path;
 
+use album_import::IMAGE_ENDINGS;
 use codec::Media;
 use crdt::ShownNames;
-use node::images::import::IMAGE_ENDINGS;
 
 use albums_commands::images::save::SavedFile;
 use commands_core::arguments::offered_line::{flag_with_value, offered_line};

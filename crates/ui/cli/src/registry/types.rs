@@ -30,6 +30,8 @@ pub use backup_commands::merge::*;
 pub use backup_commands::*;
 pub use commands_core::command::Watched;
 pub use commands_core::control::Watch;
+pub use commands_core::entrances::shared_album::GUEST_BYTES_DEFAULT;
+pub use commands_core::outsiders::talk::{GuestDeed, GuestLine};
 pub use editing_commands::editing::apply::*;
 pub use editing_commands::editing::filter::*;
 pub use editing_commands::editing::filters::*;

@@ -1,10 +1,11 @@
 //! Reads what a page has sent with a command: its album, its fields and its images.
 
-use node::vaults::Place;
+use remote::Place;
 use remote::{Address, Credentials};
 use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use unicode_normalization::UnicodeNormalization as _;
+use vault_sync::HasVaults as _;
 
 use crate::web::page_entries::{entries_with_hashes, removed_entries};
 use commands_core::outsiders::chosen::ChosenPhotos;
@@ -74,7 +75,7 @@ impl<'a> Input<'a> {
     /// place of the vault for all albums, whose secret a further vault in it would keep.
     fn allowed(&self, address: Address) -> Result<Address> {
         let is_persons_home = node::household::Household::person_of(self.node.home.path()).is_some();
-        let libraries = self.node.handle.vaults.libraries();
+        let libraries = self.node.handle.vaults().libraries();
         let is_in_library = libraries.iter().any(|library| library.place.address.contains(&address));
 
         if is_persons_home && (is_in_library || matches!(address, Address::Folder(_))) {

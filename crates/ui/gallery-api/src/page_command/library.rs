@@ -1,7 +1,7 @@
 //! The page's commands whose images or values come from the albums, and not from the page.
 
 use crdt::history::Deed;
-use node::find::photo::HEART_STARS;
+use node::photos::photo::HEART_STARS;
 
 use super::change;
 use super::input::{Input, refusal};

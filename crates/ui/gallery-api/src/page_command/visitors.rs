@@ -3,7 +3,7 @@
 
 use std::path::Path;
 
-use node::vaults::VaultStatus;
+use vault_sync::VaultStatus;
 
 use commands_core::command::ReplyType;
 use commands_core::common::further_copies::FurtherPlace;

@@ -2,8 +2,8 @@
 //!
 //! Effects of `AddUploads`: adds a file.
 
-use node::images::import::FailedFile;
-use node::images::library::SentFolders;
+use album_import::FailedFile;
+use album_import::library::SentFolders;
 
 use albums_commands::images::add_image::{AddImage, FoundBy};
 use commands_core::prelude::*;

@@ -119,7 +119,7 @@ impl Command for FindFiles {
         let files = node.read_snapshot(find).await??.into_iter().map(|(hash, file)| StoredFile {
             size: node.blobs.size(&hash.0).unwrap_or(file.size),
             path: node.blobs.path(&hash.0).map(|path| path.display().to_string()),
-            is_preview_renewed: node::find::index::renewed_preview(node, &hash).is_some(),
+            is_preview_renewed: search_index::index::renewed_preview(node, &hash).is_some(),
             copy_path: node.blobs.playing_copy_path(&hash.0).display().to_string(),
             ..file
         });

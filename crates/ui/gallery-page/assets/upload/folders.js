@@ -1,4 +1,4 @@
-// Which folders of a drop are not searched, as in crates/sync/node/src/images/import. The page decides this, because a visitor of a
+// Which folders of a drop are not searched, as in crates/features/albums/import/src. The page decides this, because a visitor of a
 // published link has no calotype to ask.
 
 const APPLE_ENDING = /\.(photoslibrary|(migrated)?(photo|ap)library)$/i;

@@ -17,9 +17,9 @@ use super::schedule::{Due, Schedule};
 use super::sides;
 use crate::entrances::Records;
 use crate::node_connection::NodeConnection;
+use album_import::IMAGE_ENDINGS;
 use cli::api::{AddReceived, Code, Failure, ReceivedFates};
 use cli::sharing::{DavConnection, Ending, Record};
-use node::images::import::IMAGE_ENDINGS;
 use node::storage::blobs::blocking;
 
 const TICK: Duration = Duration::from_secs(1);
@@ -92,7 +92,7 @@ impl Trees {
             it.last_request = it.last_request.max(request);
             return Ok(it.tree.clone());
         }
-        let folder = self.records.folder.tree(id);
+        let folder = dav::TreeFolder(self.records.folder.connection(id));
         let mut tree = blocking(move || Tree::open(folder, &IMAGE_ENDINGS)).await?;
         if let Some(closing) = self.closed.lock().await.remove(id) {
             tree.resume(closing);
@@ -173,7 +173,7 @@ impl Trees {
 
     /// Drops the kept files that the album has or had, and notes those that were deleted.
     async fn review_kept(&self, connection: &DavConnection, tree: &Arc<Tree>, watch: &mut Watch) {
-        let folder = self.records.folder.tree(&connection.id);
+        let folder = dav::TreeFolder(self.records.folder.connection(&connection.id));
         let own_tree = tree.clone();
         let look = move || {
             if folder.file_count() < folder.summary().kept {
@@ -207,7 +207,7 @@ impl Trees {
         let is_first = watch.looked.replace(Instant::now()).is_none();
         let counts_kept = is_first || watch.is_review_old();
         let (id, is_ended) = (connection.id.clone(), connection.ended == Some(Ending::ByUser));
-        let folder = self.records.folder.tree(&id);
+        let folder = dav::TreeFolder(self.records.folder.connection(&id));
         let look = move || {
             (
                 is_ended && folder.delete_if_empty(),

@@ -104,7 +104,7 @@ async fn make_copy(
     };
     let borrow = Borrow { hash: film.hash.clone(), name: film.name.clone(), done: None };
     gallery.node.ask_with_progress(borrow, &stop, report_download).await?;
-    let _turns = (copies.turn.lock().await, node::images::poster::Turn::wait().await);
+    let _turns = (copies.turn.lock().await, album_import::poster::Turn::wait().await);
     let (here, reporter) = (find_in_album(&gallery.node, album, &film.hash).await?, gallery.clone());
     run_blocking(move || convert(&reporter.film_copies, &here, kind)).await??;
     // A purge in the meantime has found no copy to delete.

@@ -190,7 +190,7 @@ impl Pictures {
         let permit = permits.clone().acquire_owned().await;
         let picture = if let Some(kind) = kind_for_ffmpeg {
             let path = Path::new(&file.path);
-            Box::pin(node::images::poster::decode_still(&self.decoder, path, kind, size.usual_side())).await?
+            Box::pin(album_import::poster::decode_still(&self.decoder, path, kind, size.usual_side())).await?
         } else if is_tile {
             let series = self.tile_series.get(album, || self.tile_decoder.series());
             series.decode(&self.read(file).await?).await.map_err(|error| error.failure())?

@@ -34,10 +34,10 @@ use crate::limits::{
 use crate::responses::{Outcome, QUERY_HINT, object_response, usage_failure};
 use crate::stored_files::film_kind;
 use crate::{Gallery, GalleryState};
+use album_import::library::{SentFolders, Surroundings, WordsReader};
 use cli::api::{AddUploads, Code, FailedFile, Failure, FindFiles, Result, StoredFile, StoredFiles};
 use cli::host::run_blocking;
 use cli::sharing::{Guest, PortKind};
-use node::images::library::{SentFolders, Surroundings, WordsReader};
 use terminal::human;
 
 /// Bytes of the disk that an upload leaves free, for the database.

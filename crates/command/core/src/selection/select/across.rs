@@ -5,7 +5,7 @@ use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use crdt::ImageView;
-use node::find::photo::MergedRatings;
+use node::photos::photo::MergedRatings;
 
 use super::page::views_of;
 use super::{SelectFlags, Sort};

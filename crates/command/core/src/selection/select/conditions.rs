@@ -5,13 +5,14 @@ use std::borrow::Cow;
 use std::cell::LazyCell;
 use std::collections::HashSet;
 
+use crate::selection::finder::Finder;
 use crdt::fact::Image;
 use crdt::note::is_same_tag;
 use crdt::{EntryRef, FactId, ImageView, ShownNames};
 use node::custody::Custody;
 use node::custody::further::FurtherCopies;
-use node::find::pool::Pool;
 use node::images::pattern::Pattern;
+use node::photos::pool::Pool;
 
 use super::{FilterChoice, RatingChoice, SelectFlags};
 use crate::prelude::*;
@@ -229,8 +230,11 @@ impl SelectFlags {
 
         if let Some(matching) = &self.matching {
             let found = matching.found.as_ref().ok_or_else(not_looked_up)?;
-            let in_trash =
-                if trash.is_empty() { HashSet::new() } else { matching.files_in_trash(&removed)? };
+            let in_trash = if trash.is_empty() {
+                HashSet::new()
+            } else {
+                Finder::of(&node.handle).matching_in_trash(&removed, &matching.search)?
+            };
             conditions.require(move |it| {
                 let file = it.file();
                 found.files.binary_search(&file).is_ok()

@@ -15,8 +15,8 @@ mod tie;
 use std::sync::Arc;
 
 use crdt::FactId;
-use node::find::photo::MergedRatings;
 use node::images::pattern::Pattern;
+use node::photos::photo::MergedRatings;
 
 pub(crate) use self::conditions::name_matches;
 pub use self::conditions::users_named;

@@ -3,8 +3,8 @@
 use crdt::carry::LatePurges;
 use crdt::succession::Offer;
 use node::custody::Custody;
+use node::invitations::links::{LinkState, links_of};
 use node::purge::for_adders;
-use node::vaults::{LinkState, links_of};
 
 use super::succession_texts::{SuccessionKind as Kind, SuccessionNote};
 use commands_core::common::holders::gone_on_from;
@@ -15,7 +15,7 @@ use commands_core::prelude::*;
 /// The database's space that has, for each successor, the users whom `continue-album` has named as removed or left out.
 pub const NAMED_SPACE: &str = "succession-kept";
 /// For so long after a succession its links are named. That of a lost computer would otherwise be named for ever.
-const LINKS_NAMED_MS: u64 = 90 * vault_format::DAY_MS;
+const LINKS_NAMED_MS: u64 = 90 * node::health::jobs::DAY_MS;
 
 /// The offers of albums that the user does not follow, each with the album in which it stands.
 pub fn open_offers(node: &Snapshot) -> Vec<(&Album, Offer)> {
@@ -289,12 +289,10 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
 
 /// The originals that have no place but a vault of the archive. Whoever has stayed behind can purge them there.
 fn of_uncopied(node: &Snapshot, archive: &Album, album: &Album) -> Option<SuccessionNote> {
-    if node.handle.vaults.of(archive.id()).is_empty() {
-        return None;
-    }
+    let former = Custody::of(node, archive);
+    former.vaults().next()?;
 
     let custody = Custody::of(node, album);
-    let former = Custody::of(node, archive);
     let is_only_there =
         |file: &BlobHash| !custody.verdict(file).exists() && former.vaults_with(file).next().is_some();
     let files: BTreeSet<BlobHash> =

@@ -16,7 +16,7 @@ use crdt::ImageView;
 use crdt::carry::Copies;
 use crdt::fact::Image;
 use messages::Progress;
-use node::find::photo::Photo;
+use node::photos::photo::Photo;
 use node::stacks::Reach;
 use node::storage::blobs::discard_if_damaged;
 

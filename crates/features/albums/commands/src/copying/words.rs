@@ -4,7 +4,7 @@ use crdt::Draft;
 use crdt::limits::WORDS_BYTES_MAX;
 use crdt::note::people::Naming;
 use crdt::note::{self, Field, Note, NoteView};
-use node::find::photo::Photo;
+use node::photos::photo::Photo;
 
 use super::Terms;
 use super::transfer::WhoseComments;

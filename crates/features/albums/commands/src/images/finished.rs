@@ -20,8 +20,8 @@ use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
 use metadata::rewrite::{turned_jpeg, with_album_words, with_credits, without_people};
 use metadata::{Credits, Sphere};
-use node::find::photo::Photo;
-use node::images::library::noted_credits;
+use node::images::album_words::noted_credits;
+use node::photos::photo::Photo;
 use versions::finishing::{ForOthers, LastTouches, Origin, Resolution, SourceFacts, has_cut, media_for};
 
 use super::purpose::{ExportPurpose, KEEP_GPS_HINT};

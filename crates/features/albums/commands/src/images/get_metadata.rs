@@ -7,9 +7,10 @@ use node::images::view::describe;
 use crate::albums::about::AboutAlbum;
 use commands_core::changes::moment::{Moment, read_album_at};
 use commands_core::prelude::*;
-use commands_core::selection::camera_facts::{self, PlaceAndCamera};
 use commands_core::selection::entries::{ListPart, hold_note, rating_text, remarks};
 use commands_core::selection::select::SelectFlags;
+use search_index::camera_facts;
+use search_index::camera_facts::PlaceAndCamera;
 
 /// Lines that one image takes on the screen at most.
 const LINES_PER_IMAGE: usize = 6;

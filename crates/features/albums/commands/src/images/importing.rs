@@ -13,8 +13,8 @@
 use std::collections::VecDeque;
 use std::sync::Arc;
 
+use album_import::{FailedFile, GROUP_BYTES, GROUP_FILES, Import, ImportedFile, ReadFile};
 use decoder::AT_ONCE_MAX;
-use node::images::import::{self, FailedFile, GROUP_BYTES, GROUP_FILES, Import, ImportedFile, ReadFile};
 use tokio_util::task::AbortOnDropHandle;
 
 use commands_core::prelude::*;
@@ -117,7 +117,7 @@ pub(crate) async fn import_part(
 
 /// The failure for a file whose task ended by a panic.
 fn crash_failure(path: &std::path::Path) -> FailedFile {
-    import::failed_file(path, Code::Internal, "looking at it failed".to_owned(), "please report this")
+    album_import::failed_file(path, Code::Internal, "looking at it failed".to_owned(), "please report this")
 }
 
 /// Stores checked files in groups, while others are still being read and checked.
@@ -157,9 +157,9 @@ impl<'a> GroupStore<'a> {
         self.next_group_bytes = 0;
         let fills_index = self.fills_index;
         self.storing = Some(platform::tasks::spawn(async move {
-            import::store_files(&node, &mut group).await;
+            album_import::store_files(&node, &mut group).await;
             if fills_index {
-                import::index_files(&node, &group).await;
+                album_import::index_files(&node, &group).await;
             }
             group
         }));

@@ -6,8 +6,8 @@ use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
 use crdt::note::Field;
-use node::find::index::camera_name;
 use node::stacks::Part;
+use search_index::index::camera_name;
 
 use crate::images::details::{ImageDetails, details_of};
 use crate::notes::comments::comment_lines;
@@ -16,8 +16,9 @@ use commands_core::changes::carried::CarriedBy;
 use commands_core::changes::overruled::OverruledWork;
 use commands_core::common::recoverable::Recoverable;
 use commands_core::prelude::*;
-use commands_core::selection::camera_facts::{self, Place, PlaceAndCamera};
 use commands_core::selection::entries::{rating_text, remarks_with, word_lines};
+use search_index::camera_facts;
+use search_index::camera_facts::{Place, PlaceAndCamera};
 
 /// How much of the beginning and of the end of a file is searched for EXIF, in bytes. WebP and some PNG have it last.
 const SEARCHED_BYTES: u64 = 1 << 20;

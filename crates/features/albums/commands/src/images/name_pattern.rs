@@ -40,7 +40,7 @@ impl NamePattern {
         let own_ending = own_name.rfind('.').map_or("", |dot| &own_name[dot..]).to_lowercase();
 
         // An ending that was typed, as in `weekend-##.jpg`, would be wrong for a video.
-        let is_ending = |ending: &str| node::images::import::IMAGE_ENDINGS.contains(&&*ending.to_lowercase());
+        let is_ending = |ending: &str| album_import::IMAGE_ENDINGS.contains(&&*ending.to_lowercase());
         let stem = self
             .0
             .rsplit_once('.')

@@ -5,7 +5,7 @@
 use std::ffi::OsString;
 use std::path::Path;
 
-use node::images::import::IMAGE_ENDINGS;
+use album_import::IMAGE_ENDINGS;
 use node::stacks::{self, Reach};
 use node::storage::blobs::{discard_if_damaged, reporting_bytes};
 use platform::disk::Destination;

@@ -6,8 +6,8 @@
 
 use std::ffi::OsString;
 
+use album_import::FailedFile;
 use decoder::DecodeError;
-use node::images::import::{self, FailedFile};
 
 use crate::images::add_image::{AddImage, AddedImages, FoundBy, read_exclusions};
 use crate::images::adding::entries_of;
@@ -233,7 +233,7 @@ pub(super) async fn albums_with_files_of(node: &Handle, dir: PathBuf) -> Result<
         }
 
         let mut path_hashes = BTreeSet::new();
-        import::list_unopened_files(&dir, &mut |path| {
+        album_import::list_unopened_files(&dir, &mut |path| {
             path_hashes.insert(path_hash(&path));
         });
 

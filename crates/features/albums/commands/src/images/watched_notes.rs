@@ -5,7 +5,7 @@
 
 use std::path::Path;
 
-use node::images::import::{self, FoundPath};
+use album_import::FoundPath;
 
 use super::file_stamp::{Comparison, FileStamp};
 use super::grown_file::AddedBytes;
@@ -135,7 +135,7 @@ impl Notes {
     /// Opens the file only if no note is about the file as it is now.
     fn judge(&mut self, path: &Path) -> FileVerdict {
         let Some(stamp) = FileStamp::read(path) else {
-            return FileVerdict::of_found(import::judge_file(path.to_owned()).found);
+            return FileVerdict::of_found(album_import::judge_file(path.to_owned()).found);
         };
 
         let key = path_hash(path).to_vec();
@@ -152,7 +152,7 @@ impl Notes {
             };
         }
 
-        let judged = import::judge_file(path.to_owned());
+        let judged = album_import::judge_file(path.to_owned());
         let verdict = FileVerdict::of_found(judged.found);
         if verdict != FileVerdict::New && judged.was_read {
             self.write(NO_PICTURE_SPACE, key, &NoPicture { stamp, verdict: verdict.clone() });

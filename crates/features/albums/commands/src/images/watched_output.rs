@@ -5,8 +5,8 @@
 
 use std::path::Path;
 
+use album_import::is_own_folder;
 use node::health::jobs::JobKind;
-use node::images::import::is_own_folder;
 
 use super::writing::FolderWriter;
 use commands_core::prelude::*;

@@ -5,7 +5,8 @@
 use crdt::note::Field;
 use node::stacks::Reach;
 
-use super::writing::{NotedImages, checked_words, images_and_text, write_notes};
+use super::writing::{NotedImages, images_and_text, write_notes};
+use commands_core::arguments::note_texts::checked_words;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};

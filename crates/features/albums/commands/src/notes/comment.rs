@@ -4,7 +4,8 @@
 
 use crdt::note::Field;
 
-use super::writing::{NotedImages, checked_words, images_and_text, write_notes};
+use super::writing::{NotedImages, images_and_text, write_notes};
+use commands_core::arguments::note_texts::checked_words;
 use commands_core::prelude::*;
 use commands_core::selection::select::SelectFlags;
 

@@ -1,7 +1,7 @@
 //! The turns and dates of photos as the user saw them when they asked for a correction. An album may have others, and the
 //! correction has to start from these all the same.
 
-use node::find::photo::Photo;
+use node::photos::photo::Photo;
 use node::stacks::Stacks;
 
 use commands_core::prelude::*;

@@ -2,9 +2,9 @@
 //!
 //! Effects of `rename-image`: none.
 
+use album_import::IMAGE_ENDINGS;
 use crdt::note::Field;
 use crdt::{Found, ImageView};
-use node::images::import::IMAGE_ENDINGS;
 use node::stacks::Reach;
 
 use super::writing::{NotedImages, write_notes};

@@ -4,8 +4,8 @@
 
 use ::find::places::{Gazetteer, Position};
 use crdt::note::{self, Field};
-use node::find::places::places_at;
 use node::stacks::Reach;
+use search_index::places::places_at;
 use serde_json::json;
 
 use super::in_sight::InSight;

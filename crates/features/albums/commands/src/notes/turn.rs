@@ -3,7 +3,7 @@
 //! Effects of `turn`: none.
 
 use crdt::note::Field;
-use node::find::photo::turn_with_photo;
+use node::photos::photo::turn_with_photo;
 use node::stacks::Reach;
 use serde_json::json;
 

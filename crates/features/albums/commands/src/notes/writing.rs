@@ -4,7 +4,6 @@
 use crdt::ImageView;
 use crdt::note::{self, Field, Note};
 
-use commands_core::arguments::note_texts::refusal;
 use commands_core::changes::notes::{NamedNote, Notes};
 use commands_core::common::apart;
 use commands_core::entrances::announcements::{HideWarning, Publication, replaced_edit_line};
@@ -202,11 +201,6 @@ pub(crate) fn images_and_text(
     };
     let text = words.split_off(name_count).join(" ");
     Ok((ImageChoice { names: words, select }.find(node, album)?, text))
-}
-
-/// Checks a caption, a comment or a description, which `what` says; returns it in normal form.
-pub fn checked_words(what: &str, text: &str) -> Result<String> {
-    note::words(text).map_err(|error| refusal(what, &error))
 }
 
 impl Show for NotedImages {

@@ -4,13 +4,13 @@
 //!
 //! A painting style would turn the camera's noise into flicker. So the clip is steadied for it, as by `calotype apply`.
 
+use album_import::poster;
+use album_import::{Import, ImportedFile};
 use codec::Media;
 use crdt::fact::Image;
 use decoder::explain::ExplainedError as _;
 use filters::{FilterError, Recipe};
 use messages::Progress;
-use node::images::import::{Import, ImportedFile};
-use node::images::poster;
 use node::together::load_background;
 
 use crate::editing::versions::{open_clip, progress_reporter, read_image_bytes, store_version, video_kind};

@@ -7,8 +7,8 @@ use crdt::ImageView;
 use decoder::Decoder;
 use decoder::explain::{self, ExplainedError as _};
 use filters::{Recipe, RecipeError};
-use node::find::index::renewed_preview;
 use node::storage::blobs::discard_if_damaged;
+use search_index::index::renewed_preview;
 
 use crate::editing::versions::sizing::recipe_for;
 use crate::editing::versions::upright::Wording;

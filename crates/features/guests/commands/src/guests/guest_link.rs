@@ -4,15 +4,18 @@
 
 use std::net::IpAddr;
 
-use crate::tv::AlbumToShow;
+use commands_core::arguments::sizes::parse_size;
 use commands_core::arguments::when;
 use commands_core::entrances::announcements::{Announcement, Extent, Terms};
 use commands_core::entrances::guest_keeper::change_guest;
+use commands_core::entrances::shared_album::AlbumToShow;
+use commands_core::entrances::shared_album::{GUEST_BYTES_DEFAULT, GUEST_COMMENTS_MAX};
 use commands_core::entrances::{
     Guest, Holder, PortKind, Record, THIS_MACHINE, change_record, lan_address, new_secret, time_text,
     unserved_note,
 };
 use commands_core::outsiders::left_out::LeftOut;
+use commands_core::outsiders::left_out::names_by_reason;
 use commands_core::outsiders::{Grant, Outside, Withheld};
 use commands_core::prelude::*;
 
@@ -20,10 +23,6 @@ use commands_core::prelude::*;
 const GUEST_LINKS_MAX: usize = 100;
 /// The longest time that a link may last: a year.
 const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
-/// How many bytes the guests of a link may send, unless its maker says otherwise.
-pub const GUEST_BYTES_DEFAULT: u64 = 10_000_000_000;
-/// How many comments and hearts they may give. Each stays in the album's history for ever.
-pub const GUEST_COMMENTS_MAX: u32 = 10_000;
 
 /// Create a link at which guests can view the album in a browser
 ///
@@ -59,12 +58,6 @@ pub struct Arguments {
     /// Who the link is for
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
-}
-
-pub fn parse_size(text: &str) -> Result<u64, String> {
-    let size =
-        storage_commands::storage::parse_limit(&text.to_lowercase()).map_err(|why| format!("it {why}"))?;
-    size.ok_or_else(|| "write a size such as 2GB".to_owned())
 }
 
 impl Typed for Arguments {
@@ -183,14 +176,6 @@ impl GuestLinkEntry {
         let last = rights.pop().unwrap_or_default();
         if rights.is_empty() { last.to_owned() } else { format!("{} and {last}", rights.join(", ")) }
     }
-}
-
-pub fn names_by_reason(photos: &[LeftOut]) -> BTreeMap<&str, Vec<String>> {
-    let mut names: BTreeMap<&str, Vec<String>> = BTreeMap::new();
-    for LeftOut { name, why } in photos {
-        names.entry(why).or_default().push(name.clone());
-    }
-    names
 }
 
 impl Command for MakeGuestLink {

@@ -4,6 +4,7 @@
 
 use super::guest_link::GuestLinkEntry;
 use crate::tv::TvEntry;
+use commands_core::entrances::shared_album::album_with_label;
 use commands_core::entrances::shared_album::shared_album;
 use commands_core::entrances::{
     Guest, Television, URL_COLUMNS, folder_of, guest_keeper, time_text, unserved_note,
@@ -124,12 +125,6 @@ impl Command for GuestLinks {
         guest_keeper::catch_up(node, &folder_of(node).await?).await?;
         Ok(reply)
     }
-}
-
-/// `trip (grandma)`
-pub fn album_with_label(album: &str, label: Option<&str>) -> String {
-    let label = label.map(|label| format!(" ({})", shorten(label, IMAGE_NAME_COLUMNS)));
-    shorten(album, IMAGE_NAME_COLUMNS) + &label.unwrap_or_default()
 }
 
 impl Show for GuestLinkList {

@@ -5,7 +5,8 @@
 use std::net::SocketAddr;
 
 use commands_core::arguments::when;
-use commands_core::entrances::shared_album::{require_right, shared_album};
+use commands_core::entrances::shared_album::AlbumToShow;
+use commands_core::entrances::shared_album::shared_album;
 use commands_core::entrances::televisions::{
     Television, Televisions, WaitingCode, entrance_at, is_private_address,
 };
@@ -304,27 +305,6 @@ impl Show for TvEntry {
         }
         let next = format!("\0/guestLinks --end {} ends it", shorten(&self.id, USER_NAME_COLUMNS));
         Page { out, notes, next: Some(next) }
-    }
-}
-
-/// An album that the user may show to outsiders.
-pub struct AlbumToShow {
-    pub id: String,
-    pub name: String,
-    /// Id of the user.
-    pub user: String,
-}
-
-impl AlbumToShow {
-    pub fn find(node: &Snapshot, label: Option<&str>) -> Result<Self> {
-        let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
-        let album = node.album(label)?;
-        require_right(node, album)?;
-        Ok(AlbumToShow { id: album.id().hex(), name: album.name().to_owned(), user: user.hex() })
-    }
-
-    pub(crate) async fn resolve(node: &Handle, label: Option<String>) -> Result<Self> {
-        node.with(move |node| Self::find(node, label.as_deref())).await?
     }
 }
 

@@ -301,8 +301,11 @@ impl Command for Purge {
 
         let files =
             purged.purged.iter().filter_map(|image| Some((BlobHash::from_hex(&image.hash)?, image.size)));
-        phones_commands::sent_files::delete_purged(node, album, files.collect()).await?;
-        node::find::faces::tidy(node).await;
+        let files = files.collect();
+        let features: Vec<_> = node.features.iter().collect();
+        for feature in features {
+            feature.after_own_purge(node, album, &files).await?;
+        }
 
         purged.devices = delete_and_ask(node, album, command).await?;
         note_confirmed(node, album, &purged.purged, &mut purged.remarks.set_aside_by).await?;

@@ -10,7 +10,7 @@ use crdt::keys::KeyPair;
 use node::account::Account;
 use node::account::recovery;
 use node::account::revoke_ops::record_revocations;
-use node::vaults::Place;
+use remote::Place;
 
 use crate::account::CENTRAL_WAIT;
 use crate::account::change_password::{ChangePassword, RootKeySource};
@@ -21,10 +21,10 @@ use crate::account::recovering_people::{first_home_around, join_household};
 use crate::account::recovering_settings::may_choose_central;
 use crate::account::returning::search_albums;
 use commands_core::arguments::context::RecoveryWordsSource;
+use commands_core::arguments::place::PlaceFlags;
 use commands_core::common::held_work::HeldWork;
 use commands_core::common::open_purges::OpenPurge;
 use commands_core::prelude::*;
-use vaults_commands::PlaceFlags;
 use vaults_commands::reaching;
 use vaults_commands::reaching::{CertificateFlag, NamesPlace};
 

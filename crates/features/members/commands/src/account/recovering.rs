@@ -6,7 +6,9 @@ use crdt::keys::KeyPair;
 use futures_util::StreamExt;
 use messages::Progress;
 use node::account::revoke_ops::record_revocations;
-use node::vaults::{KeptAccount, Library, Place, Search, Site, SpareKey, patiently};
+use remote::Place;
+use vault_sync::HasVaults as _;
+use vault_sync::{KeptAccount, Library, Search, Site, SpareKey, patiently};
 
 use super::recovering_settings::VaultSettings;
 use super::returning::search_members;
@@ -141,7 +143,7 @@ impl FoundVaults {
         libraries.retain(|(_, marker)| marker.is_used_by(&me));
 
         let turn = node.successions().turn().await;
-        let lent_root = node.vaults.lend_root(root.clone());
+        let lent_root = node.vaults().lend_root(root.clone());
         let mut albums = BTreeSet::new();
         let total = sites.len() as u64;
         for (done, site) in (0..).zip(sites) {
@@ -182,7 +184,7 @@ impl FoundVaults {
         for (place, marker) in libraries {
             let id = marker.id;
             report.libraries.push(place.address.to_string());
-            if node.vaults.libraries().iter().all(|library| library.id != id) {
+            if node.vaults().libraries().iter().all(|library| library.id != id) {
                 let name = library_name(node, &place);
                 Library { id, name, place, previews_only: false }.keep(node).await?;
             }
@@ -200,7 +202,7 @@ impl FoundVaults {
         for (album, statuses) in vaults {
             let missing = node.read_snapshot(move |node| AlbumResult::of(node, album)).await;
             let Ok(Some(result)) = missing else { continue };
-            let damaged_log = node.vaults.of(album).iter().find_map(|vault| vault.damaged_log());
+            let damaged_log = node.vaults().of(album).iter().find_map(|vault| vault.damaged_log());
 
             if let Some(failure) = damaged_log {
                 report.problems.push(format!("{}: {}", result.name, failure.message));
@@ -212,7 +214,7 @@ impl FoundVaults {
             report.photos += result.files.len() as u64;
             files.extend(result.files);
             if !result.missing.is_empty() {
-                for vault in node.vaults.of(album) {
+                for vault in node.vaults().of(album) {
                     Box::pin(vault.account_for_missing_photos()).await?;
                 }
                 cause =
@@ -357,7 +359,7 @@ async fn adopt(node: &Handle, mut site: Site) -> Result<()> {
     keep(node, site.album).await?;
     vaults_commands::second_place::keep_both_if_copy(node, &mut site).await;
 
-    let name_it = |choices: &mut node::vaults::Choices| {
+    let name_it = |choices: &mut vault_sync::Choices| {
         if choices.name.is_empty() {
             "vault".clone_into(&mut choices.name);
         }
@@ -367,7 +369,7 @@ async fn adopt(node: &Handle, mut site: Site) -> Result<()> {
 
 /// The recovered vaults are called `vault`, and so are those of later albums, unless a second library needs another name.
 fn library_name(node: &Handle, place: &Place) -> String {
-    if node.vaults.libraries().is_empty() { "vault".to_owned() } else { free_name(node, place) }
+    if node.vaults().libraries().is_empty() { "vault".to_owned() } else { free_name(node, place) }
 }
 
 /// A vault still has an album that was deleted, quit or continued, but nobody expects its photos back.

@@ -9,8 +9,9 @@ use std::pin::Pin;
 
 use crdt::keys::KeyPair;
 use node::household::{FIRST_PASSWORD, Household, PersonsHome};
-use node::vaults::{Place, SpareKey};
 use platform::disk::{self, Readers, Synced};
+use remote::Place;
+use vault_sync::SpareKey;
 
 use super::new_device::RecoveredAccount;
 use super::recover::Recover;

@@ -1,10 +1,12 @@
 //! `recover --vault`: takes over what the vaults know of the account besides its albums, and says what that was.
 
-use node::vaults::KeptAccount;
+use vault_sync::HasVaults as _;
+use vault_sync::KeptAccount;
 
 use commands_core::prelude::*;
-use commands_core::settings::in_vaults::{self, RecoveredSettings};
 use commands_core::settings::restoring::is_protection;
+use vaults_commands::kept_settings;
+use vaults_commands::kept_settings::RecoveredSettings;
 
 /// The settings that `recover` has found in a vault.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -25,18 +27,18 @@ pub struct VaultCentral {
 
 /// Whether the vault may choose the central servers, because the user has named none.
 pub(super) fn may_choose_central(node: &Handle) -> bool {
-    node.vaults.home_settings().is_some_and(|settings| !settings.is_central_chosen)
+    node.vaults().home_settings().is_some_and(|settings| !settings.is_central_chosen)
 }
 
 /// Adds the settings of the computer that wrote last, and each protection of privacy that any computer had.
 /// Call it after the albums were read, since they tell which computers are revoked.
 pub(super) async fn bring_settings(node: &Handle, kept: &KeptAccount) -> Result<Option<VaultSettings>> {
-    let Some(home_settings) = node.vaults.home_settings() else { return Ok(None) };
+    let Some(home_settings) = node.vaults().home_settings() else { return Ok(None) };
 
     let files = kept.files().to_vec();
     let choose = move |node: &mut Node| {
         let is_revoked =
-            |file: &node::vaults::AccountFile| node.is_device_revoked(&file.by.user(), &file.by.device);
+            |file: &vault_sync::AccountFile| node.is_device_revoked(&file.by.user(), &file.by.device);
 
         // A revoked computer's file counts if there is no other, since the user may revoke it before reading the vault.
         let of_others = files.iter().filter(|file| Some(file.by.device) != node.device());
@@ -52,7 +54,7 @@ pub(super) async fn bring_settings(node: &Handle, kept: &KeptAccount) -> Result<
     values.extend(all_settings.filter(|(key, value)| is_protection(key, value)));
 
     let strip_gps = node.strip_gps.clone();
-    let recover = move || in_vaults::recover(&home_settings.file, &values, is_revoked, &strip_gps);
+    let recover = move || kept_settings::recover(&home_settings.file, &values, is_revoked, &strip_gps);
     let outcome = blocking(recover).await;
     Ok(Some(VaultSettings { computer, date: rfc3339(best.at), outcome }))
 }

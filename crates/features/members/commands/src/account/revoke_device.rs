@@ -10,6 +10,7 @@ use crdt::keys::Revocation;
 use messages::ELSEWHERE;
 use node::access::shut_out::Subject;
 use node::account::revoke_ops::record_revocations;
+use vault_sync::HasVaults as _;
 
 use super::revoking_household::OtherAccounts;
 use crate::account::CENTRAL_WAIT;
@@ -130,7 +131,7 @@ async fn revoke(
     let root = unseal_root_key(&account, &password).await?;
 
     // The other device may have written there before it knew of this one, so the main key is needed to read that.
-    let lent_root = node.vaults.lend_root(root.clone());
+    let lent_root = node.vaults().lend_root(root.clone());
     let unread_vaults = Box::pin(read_vaults(node, None)).await?;
     drop(lent_root);
 

@@ -5,7 +5,8 @@
 
 use crdt::keys::KeyPair;
 use node::household::{FIRST_PASSWORD, PersonsHome};
-use node::vaults::SpareKey;
+use vault_sync::HasVaults as _;
+use vault_sync::SpareKey;
 
 use super::devices::{Device, Devices};
 use super::revoke_device::{RevokeDevice, RevokedDevice};
@@ -212,7 +213,7 @@ impl OtherAccounts {
         let people = covering::people_of(node).await?;
 
         let (in_vaults, is_complete) = household_in_vaults(node, root).await;
-        let vault = node.vaults.libraries().first().map(|library| library.place.address.to_string());
+        let vault = node.vaults().libraries().first().map(|library| library.place.address.to_string());
 
         let mut accounts = OtherAccounts { household_unread: !is_complete, ..OtherAccounts::default() };
         for person in &people {
@@ -398,7 +399,7 @@ impl OtherAccounts {
 
 /// The people who have lived in a household of this user, as the vaults for all albums tell, and whether each vault has told all.
 async fn household_in_vaults(node: &Handle, root: &KeyPair) -> (Vec<SpareKey>, bool) {
-    let libraries = node.vaults.libraries();
+    let libraries = node.vaults().libraries();
     if node.is_offline() {
         return (Vec::new(), libraries.is_empty());
     }

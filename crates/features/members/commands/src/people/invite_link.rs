@@ -3,8 +3,11 @@
 //! Effects of `InviteLink`: part of `invite`.
 
 use crdt::keys::KeyPair;
-use node::vaults::{LinkState, Place, links_of, shared_vaults};
+use node::invitations::links::{LinkState, links_of};
 use rand::Rng;
+use remote::Place;
+use vault_sync::HasVaults as _;
+use vault_sync::shared_vaults;
 
 use crate::people::invites::InviteEntry;
 use commands_core::common::codes::expiry_text;
@@ -63,8 +66,12 @@ impl Command for InviteLink {
         };
         let (id, album, shared) = node.with(read).await??;
         let is_public = |address: &str| Place::stated(address, &[]).is_some_and(|it| it.address.is_public());
-        let mut vaults: Vec<_> =
-            node.vaults.of(id).into_iter().filter_map(|it| Some((shared.get(&it.id)?.clone(), it))).collect();
+        let mut vaults: Vec<_> = node
+            .vaults()
+            .of(id)
+            .into_iter()
+            .filter_map(|it| Some((shared.get(&it.id)?.clone(), it)))
+            .collect();
         vaults.sort_by_key(|(fact, _)| {
             (!is_public(&fact.address), fact.address.is_empty(), fact.previews_only)
         });
@@ -99,7 +106,7 @@ impl Command for InviteLink {
                 vault_format::Link { album: id, seed, address: fact.address, credentials: fact.credentials }
                     .text(),
             ),
-            number: node::vaults::InviteLink::number(&invite.key),
+            number: node::invitations::links::InviteLink::number(&invite.key),
             album,
             role: role.to_string(),
             uses,
@@ -110,12 +117,12 @@ impl Command for InviteLink {
 }
 
 /// The links of all albums in which the user may cancel them.
-fn links(node: &Node) -> impl Iterator<Item = (&Album, u32, node::vaults::InviteLink)> {
+fn links(node: &Node) -> impl Iterator<Item = (&Album, u32, node::invitations::links::InviteLink)> {
     let albums = node.engine.albums().filter(|album| node.my_role(album) >= Role::Curator);
     albums.flat_map(|album| {
         links_of(album)
             .into_iter()
-            .map(move |it| (album, node::vaults::InviteLink::number(&it.stated.fact.key), it))
+            .map(move |it| (album, node::invitations::links::InviteLink::number(&it.stated.fact.key), it))
     })
 }
 
@@ -154,7 +161,7 @@ pub async fn cancel(node: &Handle, number: u32) -> Result<Option<String>> {
     let mut text = format!(
         "the link {number} lets nobody in any more, and shows nothing new; what it showed stays readable"
     );
-    for vault in node.vaults.of(id) {
+    for vault in node.vaults().of(id) {
         if vault.write_changes().await.is_err() {
             text += &format!("; the vault {} is told later", vault.name());
         }

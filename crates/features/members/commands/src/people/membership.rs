@@ -149,7 +149,7 @@ impl RoleChange {
                 .album(&self.album)
                 .filter(|_| self.role == Role::None)
                 .into_iter()
-                .flat_map(node::vaults::shared_vaults)
+                .flat_map(vault_sync::shared_vaults)
                 .map(|(_, it)| it.name)
                 .collect(),
             ..Membership::default()

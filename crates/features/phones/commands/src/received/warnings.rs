@@ -97,7 +97,7 @@ impl Condition {
 
     /// Blocks.
     fn read(folder: &GalleryFolder, record: &Record, connection: &DavConnection, intake: Intake) -> Self {
-        let tree = folder.tree(&connection.id);
+        let tree = dav::TreeFolder(folder.connection(&connection.id));
         let is_unserved =
             is_live_phone(connection) && folder.has_server() && !folder.is_served(connection.address);
         Condition {

@@ -22,7 +22,7 @@ struct RememberedKey {
 
 /// Reads the file that `--add-secret-file` names.
 pub(crate) fn read(file: &Path, context: &Context<'_>) -> Result<Credentials> {
-    let text = vaults_commands::read_secret_file(file, context)?;
+    let text = commands_core::arguments::place::read_secret_file(file, context)?;
     Credentials::find("s3://bucket", Some(&text), |_| None)
 }
 

@@ -3,10 +3,10 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use album_import::library::SentFolders;
 use crdt::note::Guest;
 use futures_util::future::BoxFuture;
 use messages::Progress;
-use node::images::library::SentFolders;
 use node::keep::aside;
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, mpsc};
@@ -17,11 +17,11 @@ use crate::link::{Link, LinkFiles};
 use albums_commands::images::add_image::stated::Stated;
 use albums_commands::images::add_image::{AddImage, AddedImages, FoundBy};
 use albums_commands::images::watch_folder::{has_run_out_of_time, is_fault_of_file};
-use albums_commands::notes::writing::checked_words;
+use commands_core::arguments::note_texts::checked_words;
 use commands_core::entrances::secret_hash;
 use commands_core::entrances::shared_album::shared_album;
+use commands_core::outsiders::talk::{GuestDeed, Speaker, checked_name};
 use commands_core::prelude::*;
-use guests_commands::guests::guest_talk::{GuestDeed, Speaker, checked_name};
 
 /// In the album's notes, the browser of a visitor begins so. That of a guest is only hex digits, or empty.
 pub(super) const VISITOR_PREFIX: &str = "visitor-";
@@ -321,7 +321,7 @@ mod tests {
     fn a_file_that_takes_too_long_gets_the_code_whose_tries_are_limited() {
         let outcome_with = |message: String| {
             let failed =
-                node::images::import::failed_file(std::path::Path::new("a.jpg"), Code::TooLarge, message, "");
+                album_import::failed_file(std::path::Path::new("a.jpg"), Code::TooLarge, message, "");
             let report = AddedImages { failed: vec![failed], ..AddedImages::default() };
             outcome_of("a.jpg", &report, &BTreeMap::new()).map_err(|failure| failure.code)
         };

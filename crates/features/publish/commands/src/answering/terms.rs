@@ -6,9 +6,10 @@ use visitor_uploads::{Allowance, Setup};
 
 use super::key;
 use crate::link::Link;
+use commands_core::arguments::sizes::parse_size;
 use commands_core::entrances::GalleryFolder;
+use commands_core::entrances::shared_album::{GUEST_BYTES_DEFAULT, GUEST_COMMENTS_MAX};
 use commands_core::prelude::*;
-use guests_commands::guests::guest_link::{GUEST_BYTES_DEFAULT, GUEST_COMMENTS_MAX, parse_size};
 
 /// What a link takes, which is files or words at least.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]

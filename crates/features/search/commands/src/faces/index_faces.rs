@@ -1,7 +1,8 @@
 //! `index --faces`: turns faces on for an album on this machine, or off. It asks before a download, as `index` does.
 
 use ::faces::FACES_MAX;
-use node::find::faces::{self, FaceConsent, FaceCounts};
+use search_index::faces;
+use search_index::faces::{FaceConsent, FaceCounts};
 
 use crate::index::{Index, IndexQuestion, IndexReply, remove_model};
 use commands_core::prelude::*;

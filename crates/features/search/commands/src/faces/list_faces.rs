@@ -2,7 +2,8 @@
 //!
 //! Effects of `faces`: none.
 
-use node::find::faces::{self, FaceConsent, FaceCounts, OpenFace, SortedFaces};
+use search_index::faces;
+use search_index::faces::{FaceConsent, FaceCounts, OpenFace, SortedFaces};
 
 use super::index_faces::counts_line;
 use super::{find_album, known_name, no_such_faces};

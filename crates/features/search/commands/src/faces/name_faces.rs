@@ -3,8 +3,9 @@
 //! Effects of `name-faces`: none.
 
 use crdt::note::people::Presence;
-use node::find::faces::{self, OpenFace, SortedFaces};
 use node::stacks::PhotoPeople;
+use search_index::faces;
+use search_index::faces::{OpenFace, SortedFaces};
 
 use super::{find_album, known_name, no_such_faces};
 use albums_commands::notes::naming::say_of_files;

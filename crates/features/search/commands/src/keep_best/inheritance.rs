@@ -4,10 +4,11 @@
 use crdt::note::{self, Field, Note};
 use crdt::{Draft, ImageView};
 use engine::stranded::CopyLine;
-use node::find::duplicates::area_in_copy;
-use node::find::index::{self, Kind};
-use node::find::places::places_at;
 use node::stacks::PhotoPeople;
+use search_index::duplicates::area_in_copy;
+use search_index::index;
+use search_index::index::Kind;
+use search_index::places::places_at;
 
 use albums_commands::copying::words::{as_own, fitting};
 use commands_core::outsiders::{WAITING_TAG, waiting_tags};

@@ -10,8 +10,9 @@ mod inheritance;
 use crdt::note::{Field, Note};
 use crdt::{Draft, FactId, ImageView};
 use engine::stranded::CopyLine;
-use node::find::duplicates::{self, Compared};
 use node::stacks::{self, Reach, Stacks};
+use search_index::duplicates;
+use search_index::duplicates::Compared;
 
 pub use self::inheritance::Gain;
 use self::inheritance::{Inheritance, Origins};

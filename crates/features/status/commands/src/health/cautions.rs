@@ -1,6 +1,7 @@
 //! Finds what people must know beside the counts: places that no longer count, unconfirmed recovery words, and new computers.
 
 use node::custody::{Archives, Custody, HomePlace, Place, was_removed_from};
+use vault_sync::HasVaults as _;
 
 use super::jobs::album_flag;
 use commands_core::common::holders::{device_name, gone_on_from};
@@ -97,7 +98,7 @@ fn silent_place(node: &Snapshot, album: &Album, place: Place) -> Option<SafetyCa
         Place::ThisHome => None,
         Place::Home(home) => Some(silent_computer(node, &home)),
         Place::Vault(place) => {
-            let vault = node.handle.vaults.of(album.id()).into_iter().find(|vault| vault.id == place.id)?;
+            let vault = node.handle.vaults().of(album.id()).into_iter().find(|vault| vault.id == place.id)?;
             let sync = super::jobs::sync_command(node.handle.is_offline(), album.name());
             let fix = format!("make the vault reachable; {sync} reads it");
             let date = Some(rfc3339(place.contact.heard_ms));

@@ -5,7 +5,6 @@ use node::health::jobs::{Job, JobHealth, JobKind, JobState};
 use super::absent_disks;
 use commands_core::common::holders::{LOST_HINT, lost_hint_in};
 use commands_core::prelude::*;
-use publish_commands::keeper;
 
 /// Most lost originals of a job that a line names.
 const LOST_NAMED: usize = 5;
@@ -35,22 +34,14 @@ pub struct JobStatus {
 /// Asks the features that store the state of their jobs themselves, and drops the jobs that have ended. It asks no storage.
 pub(crate) async fn refresh(node: &Handle) -> Result<()> {
     node.load_whole_home().await?;
-    node.vaults.loaded().await?;
-    vaults_commands::for_household::wait_for_keys(node, Duration::from_millis(200)).await;
-    keeper::report_all(node).await?;
-    phones_commands::connections::report_all(node).await?;
+    let features: Vec<_> = node.features.iter().collect();
+    for feature in features {
+        feature.report_health(node).await?;
+    }
 
-    let report_vaults = |node: &mut Node| {
+    let drop_ended_jobs = |node: &mut Node| {
         let is_here =
             |album: AlbumId| node.engine.album(&album).is_some() && !node::albums::has_quit(node, &album);
-        let vaults = node
-            .handle
-            .vaults
-            .all()
-            .into_iter()
-            .filter(|vault| is_here(vault.album()) && !vault.is_shelved());
-        let mut reports: Vec<_> = vaults.map(|vault| report_of_vault(&vault, &node.engine)).collect();
-        reports.extend(vaults_commands::for_household::reports_of_keys(node));
 
         let jobs = node.handle.jobs();
         // A watched folder goes on when its album has gone, and has to report that it adds nothing.
@@ -58,29 +49,10 @@ pub(crate) async fn refresh(node: &Handle) -> Result<()> {
 
         let homes = node::household::Household::of(node.home.path()).folder();
         jobs.retain(|job| job.kind != JobKind::Home || homes.join(&job.id).is_dir());
-        reports
     };
-    let reports = node.with(report_vaults).await?;
+    node.with(drop_ended_jobs).await?;
 
-    let reports = absent_disks::excuse_vaults(node, reports).await?;
-    node.jobs().replace(JobKind::Vault, reports);
     Box::pin(absent_disks::excuse_export_folder(node)).await
-}
-
-fn report_of_vault(vault: &node::vaults::Vault, engine: &engine::Engine) -> (Job, JobHealth) {
-    let health = vault.health(engine);
-    let job = Job { kind: JobKind::Vault, id: vault.id.hex(), name: health.name, album: Some(vault.album()) };
-    let health = JobHealth {
-        last_success: health.last_success,
-        lacking: health.lacking_files,
-        lacking_since: health.lacking_since,
-        lost: health.lost_files,
-        lost_names: health.lost_names,
-        error: health.error,
-        failing_since: health.failing_since,
-        is_remark: false,
-    };
-    (job, health)
 }
 
 /// How all jobs of all albums are doing now.

@@ -22,11 +22,11 @@ use albums_commands::albums::succession_texts::SuccessionNote;
 use commands_core::common::absent_albums::{self, AbsentAlbum};
 use commands_core::common::further_copies::FurtherReport;
 use commands_core::common::persons_report::PersonsReport;
-use commands_core::common::rehearsed::{RehearsedCopy, last_rehearsals};
 use commands_core::common::safety::SafetyCaution;
 pub use commands_core::common::safety::{Risk, RiskKind, Safety};
 use commands_core::prelude::*;
 use storage_commands::storage::unlisted_text;
+use vaults_commands::rehearsed::{RehearsedCopy, last_rehearsals};
 
 /// Asks for the part of `status` that says whether the photos are safe.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

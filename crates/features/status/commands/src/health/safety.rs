@@ -6,6 +6,7 @@ use node::custody::further::{CopyKind, FurtherCopies, Presence};
 use node::custody::{Custody, Level, Verdict, was_removed_from};
 use node::images::view::Losses;
 use node::loading::WholeHome;
+use vault_sync::HasVaults as _;
 
 use super::further;
 use super::jobs::{album_flag, sync_command};
@@ -163,7 +164,7 @@ fn fix_for(kind: RiskKind, node: &Snapshot, album: &Album, report: &FurtherRepor
         let custody = Custody::of(node, album);
         let separate: Vec<_> =
             custody.vaults().filter(|vault| vault.is_separate && !vault.contact.is_silent()).collect();
-        let statuses = node.handle.vaults.statuses(&node.engine, album);
+        let statuses = node.handle.vaults().statuses(&node.engine, album);
         statuses
             .iter()
             .any(|(id, status)| !status.previews_only && separate.iter().any(|vault| vault.id == *id))

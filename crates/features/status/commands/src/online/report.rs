@@ -2,7 +2,7 @@
 
 use crdt::history;
 use engine::Standing;
-use node::vaults::{VaultState, VaultStatus};
+use vault_sync::{VaultState, VaultStatus};
 
 use crate::offline::Marks;
 use commands_core::changes::activity::Activity;

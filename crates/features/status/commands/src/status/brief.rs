@@ -4,7 +4,7 @@
 
 use node::custody::further::CopyKind;
 use node::health::jobs::{JobKind, JobState};
-use node::vaults::{VaultState, VaultStatus};
+use vault_sync::{VaultState, VaultStatus};
 
 use super::NodeState;
 use crate::health::{JobStatus, jobs};

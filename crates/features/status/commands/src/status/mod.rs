@@ -15,8 +15,8 @@ use node::overruled::NotShown;
 use node::purge::keepers::{PurgedByOthers, catch_up_with_purges, purged_by_others};
 use node::storage::disk_room::{NoRoomFor, no_room_for};
 use node::strategy_name;
-use node::vaults::{VaultState, VaultStatus};
 use node::verify::version_audit::VersionCounts;
+use vault_sync::{VaultState, VaultStatus};
 
 use self::counts::{refused_text, versions_text};
 use crate::health::access::AccessReport;
@@ -31,7 +31,6 @@ use commands_core::common::absent_albums::{self, AbsentAlbum};
 use commands_core::common::further_copies::{MISSING_NAMED, MissingImages, originals_text};
 use commands_core::common::holders::{FormerMembers, GoneOn, lost_hint_in};
 use commands_core::common::open_purges::OpenPurge;
-use commands_core::common::rehearsed::last_rehearsals;
 use commands_core::common::safety::SafetyCautionKind;
 use commands_core::common::transfers::{Amount, Transfers, is_declined};
 use commands_core::entrances::announcements::{Publication, links_text};
@@ -40,6 +39,7 @@ use commands_core::selection::twins::LaterTwins;
 use publish_commands::answering::waiting_photos;
 use publish_commands::answering::waiting_photos::WaitingPhotos;
 use storage_commands::delete_set_aside::SetAsideFolder;
+use vaults_commands::rehearsed::last_rehearsals;
 
 /// How long to wait for the first connection to the central, the server through which members find each other. After that the
 /// answer calls it down.

@@ -20,7 +20,7 @@ mod receipts;
 mod restored;
 mod revocations;
 
-pub(crate) use revocations::OWN_SPACE as OWN_REVOCATIONS_SPACE;
+pub use revocations::OWN_SPACE as OWN_REVOCATIONS_SPACE;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -37,7 +37,7 @@ pub(crate) use self::pauses::{member_news_write, member_news_writes};
 pub use self::proofs::{Proof, Removal, decode_proofs, encode_proofs};
 pub use self::receipts::Progress;
 pub use self::restored::Recipients;
-pub(crate) use self::restored::note_restore;
+pub use self::restored::note_restore;
 use crate::run::{Node, Snapshot};
 
 /// Who is shut out of what.
@@ -50,7 +50,7 @@ pub enum Subject {
 
 /// All that this computer has heard of revocations and removals. Cheap to clone.
 #[derive(Clone, Default)]
-pub(crate) struct ShutOut {
+pub struct ShutOut {
     revocations: Arc<revocations::Revocations>,
     /// See [`Node::revoked_since`].
     own_times: Arc<BTreeMap<PublicKey, u64>>,
@@ -61,7 +61,7 @@ pub(crate) struct ShutOut {
 }
 
 impl ShutOut {
-    pub(crate) fn load(db: &Db) -> Result<Self, store::ReadError> {
+    pub fn load(db: &Db) -> Result<Self, store::ReadError> {
         Ok(ShutOut {
             revocations: Arc::new(revocations::Revocations::load(db)?),
             own_times: Arc::new(revocations::load_own_times(db)?),
@@ -72,7 +72,7 @@ impl ShutOut {
     }
 
     /// Whether it has the signed revocation of this device. A running node asks [`Snapshot::is_device_revoked`].
-    pub(crate) fn has_revocation(&self, certificate: &Certificate) -> bool {
+    pub fn has_revocation(&self, certificate: &Certificate) -> bool {
         self.revocations.get(&certificate.user(), &certificate.device).is_some()
     }
 }

@@ -202,7 +202,7 @@ impl Node {
     }
 
     /// Notes that a device had this very copy of an album when it last wrote to a vault.
-    pub(crate) fn note_equal_in_vault(&mut self, album: AlbumId, device: PublicKey) {
+    pub fn note_equal_in_vault(&mut self, album: AlbumId, device: PublicKey) {
         let Some(album) = self.engine.album(&album) else { return };
         let recorded = self.shut_out.receipts.keys().copied().filter(|subject| subject.is_recorded_in(album));
 

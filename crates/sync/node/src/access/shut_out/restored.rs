@@ -44,7 +44,7 @@ impl Restored {
 }
 
 /// Called by a restore, while no node runs.
-pub(crate) fn note_restore(db: &Db, albums: BTreeSet<AlbumId>) -> Result<(), CommitError> {
+pub fn note_restore(db: &Db, albums: BTreeSet<AlbumId>) -> Result<(), CommitError> {
     let value =
         serde_json::to_vec(&Restored { at_ms: clock_ms(), albums }).expect("plain data has a JSON text");
     db.commit_wait(vec![Write::Put { space: SPACE, key: KEY.to_vec(), value }])
@@ -57,14 +57,14 @@ impl Recipients {
     }
 
     /// Adds the members of an album for whom `gets_photos` holds.
-    pub(crate) fn add_members(&mut self, album: &Album, gets_photos: impl Fn(UserId) -> bool) {
+    pub fn add_members(&mut self, album: &Album, gets_photos: impl Fn(UserId) -> bool) {
         for user in album.roles().into_keys().filter(|user| gets_photos(*user)) {
             let name = album.name_of(&user).unwrap_or_default();
             self.members.entry(name).or_default().insert(album.name().to_owned());
         }
     }
 
-    pub(crate) fn add_computer(&mut self, device: &PublicKey, known: &KnownDevice) {
+    pub fn add_computer(&mut self, device: &PublicKey, known: &KnownDevice) {
         let id = || terminal::human::short_id(&device.hex());
         self.computers.insert(known.label.clone().unwrap_or_else(id));
     }
@@ -107,7 +107,7 @@ impl Snapshot {
 
 impl Node {
     /// Called before an album takes the ops of a backup, which may name members who have been removed since.
-    pub(crate) fn note_merged_album(&mut self, id: AlbumId) {
+    pub fn note_merged_album(&mut self, id: AlbumId) {
         let mut albums = self.shut_out.restored.albums.clone();
         albums.insert(id);
 

@@ -14,7 +14,7 @@ use crate::news;
 use crate::run::{Node, clock_ms};
 
 /// The database's space of the user's own revocations, by device.
-pub(crate) const OWN_SPACE: &str = "revoked";
+pub const OWN_SPACE: &str = "revoked";
 /// The space of the times at which this computer first knew of the user's own revocations, by device.
 const OWN_TIMES_SPACE: &str = "revoked-since";
 /// The space of other users' revocations, by user and device.
@@ -96,7 +96,7 @@ impl Revocations {
 
 impl Node {
     /// Takes in revocations that a peer or the central has passed on. Returns how many of them were not signed by their root key.
-    pub(crate) fn take_revocations(&mut self, revocations: Vec<Revocation>) -> u64 {
+    pub fn take_revocations(&mut self, revocations: Vec<Revocation>) -> u64 {
         let mut new_ones = revocations;
         new_ones.retain(|revocation| {
             self.shut_out.revocations.get(&revocation.user(), &revocation.device).is_none()

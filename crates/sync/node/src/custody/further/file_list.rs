@@ -3,7 +3,7 @@
 
 use crdt::id::BlobHash;
 
-pub(super) const BUCKET_COUNT: usize = 64;
+pub const BUCKET_COUNT: usize = 64;
 /// Only the first half of each hash is kept. Nobody can make two files that agree in it.
 const ID_BYTES: usize = 16;
 /// A bucket of this length fits into a frame. Further files are left out, so they only seem less safe than they are. That begins
@@ -11,7 +11,7 @@ const ID_BYTES: usize = 16;
 const BUCKET_FILES_MAX: usize = 16_384;
 
 #[derive(Debug, Clone, PartialEq)]
-pub(super) struct FileList {
+pub struct FileList {
     /// Each is sorted.
     buckets: Vec<Vec<u128>>,
 }
@@ -25,7 +25,7 @@ fn id_of(file: &BlobHash) -> u128 {
 }
 
 impl FileList {
-    pub(crate) fn new(files: impl IntoIterator<Item = BlobHash>) -> Self {
+    pub fn new(files: impl IntoIterator<Item = BlobHash>) -> Self {
         let mut buckets = vec![Vec::new(); BUCKET_COUNT];
         for file in files {
             buckets[bucket_of(&file)].push(id_of(&file));
@@ -59,17 +59,17 @@ impl FileList {
         }
     }
 
-    pub(crate) fn is_empty(&self) -> bool {
+    pub fn is_empty(&self) -> bool {
         self.buckets.iter().all(Vec::is_empty)
     }
 
-    pub(crate) fn bucket_bytes(&self, number: usize) -> Vec<u8> {
+    pub fn bucket_bytes(&self, number: usize) -> Vec<u8> {
         let ids: Vec<[u8; ID_BYTES]> = self.buckets[number].iter().map(|id| id.to_be_bytes()).collect();
         ids.into_flattened()
     }
 
     /// Replaces a bucket. Returns false, and changes nothing, if the number or the bytes are not those of a bucket.
-    pub(crate) fn set_bucket(&mut self, number: usize, bytes: &[u8]) -> bool {
+    pub fn set_bucket(&mut self, number: usize, bytes: &[u8]) -> bool {
         let (ids, rest) = bytes.as_chunks::<ID_BYTES>();
         if number >= BUCKET_COUNT || !rest.is_empty() || ids.len() > BUCKET_FILES_MAX {
             return false;
@@ -84,7 +84,7 @@ impl FileList {
     }
 
     /// One number for each bucket, which changes with its files.
-    pub(crate) fn digests(&self) -> Vec<u64> {
+    pub fn digests(&self) -> Vec<u64> {
         let digest = |number: usize| {
             let hash = blake3::hash(&self.bucket_bytes(number));
             hash.as_bytes().first_chunk().map_or(0, |start| u64::from_be_bytes(*start))

@@ -146,12 +146,12 @@ fn record_of(kind: CopyKind, folder: &Path, home: &Path) -> CopyRecord {
 
 /// Remembers the backup from which a home was just filled. The database in it knows only the backups that came before it.
 /// Only the files that have arrived count, since the others are damaged there. No node may run in the home. Blocks.
-pub(crate) fn remember_restored_backup(home: &Home, db: &Db, folder: &Path, written_ms: u64) {
+pub fn remember_restored_backup(home: &Home, db: &Db, folder: &Path, written_ms: u64) {
     remember_read_backup(&Memory::default(), home, db, folder, written_ms);
 }
 
 /// The same for a backup that a running node has merged into its home.
-pub(crate) async fn remember_merged_backup(handle: &Handle, folder: &Path, written_ms: u64) {
+pub async fn remember_merged_backup(handle: &Handle, folder: &Path, written_ms: u64) {
     let Ok((db, home)) = handle.with(|node| (node.db().clone(), node.home.clone())).await else {
         return;
     };

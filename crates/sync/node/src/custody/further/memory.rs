@@ -18,14 +18,14 @@ pub(super) const RECORDS_OF_KIND_MAX: usize = 16;
 
 /// A record with its list.
 #[derive(Clone)]
-pub(super) struct Remembered {
+pub struct Remembered {
     pub record: CopyRecord,
     files: Arc<OnceLock<FileList>>,
 }
 
 impl Remembered {
     /// A list that is damaged in the database has no files.
-    pub(crate) fn files(&self, db: &Db) -> &FileList {
+    pub fn files(&self, db: &Db) -> &FileList {
         self.files.get_or_init(|| {
             let mut files = FileList::new([]);
             for (key, bytes) in db.scan(FILES_SPACE, &key_of(&self.record)).unwrap_or_default() {
@@ -44,7 +44,7 @@ pub(super) fn folder_ids(copies: &[Remembered], place: &str) -> Vec<u64> {
 
 /// `None` until the records are first needed.
 #[derive(Default)]
-pub(super) struct Memory(Mutex<Option<Vec<Remembered>>>);
+pub struct Memory(Mutex<Option<Vec<Remembered>>>);
 
 impl Memory {
     pub(crate) fn all(&self, db: &Db) -> Vec<Remembered> {
@@ -52,7 +52,7 @@ impl Memory {
     }
 
     /// The current record of a place.
-    pub(crate) fn find(&self, db: &Db, kind: CopyKind, place: &str) -> Option<Remembered> {
+    pub fn find(&self, db: &Db, kind: CopyKind, place: &str) -> Option<Remembered> {
         let is_wanted =
             |record: &CopyRecord| record.kind == kind && record.place == place && !record.is_earlier;
 
@@ -60,7 +60,7 @@ impl Memory {
     }
 
     /// Stores a record with a new list.
-    pub(crate) fn store(&self, db: &Db, mut record: CopyRecord, files: &FileList) {
+    pub fn store(&self, db: &Db, mut record: CopyRecord, files: &FileList) {
         let mut all = self.lock(db);
         let record_key = key_of(&record);
         let old = all.extract_if(.., |copy| key_of(&copy.record) == record_key).next();
@@ -97,7 +97,7 @@ impl Memory {
     }
 
     /// Replaces a record and keeps its list, unless the record has changed since `old` was read.
-    pub(crate) fn update(&self, db: &Db, old: &CopyRecord, new: CopyRecord) {
+    pub fn update(&self, db: &Db, old: &CopyRecord, new: CopyRecord) {
         let mut all = self.lock(db);
 
         if new != *old
@@ -108,7 +108,7 @@ impl Memory {
         }
     }
 
-    pub(crate) fn forget(&self, db: &Db, record: &CopyRecord) {
+    pub fn forget(&self, db: &Db, record: &CopyRecord) {
         let mut all = self.lock(db);
 
         if let Some(position) = all.iter().position(|copy| copy.record == *record) {

@@ -11,24 +11,24 @@
 //! | `spare_records` | keeps the places of backups and trees outside the database too |
 //! | `folders` | remembers a backup or a tree, and looks whether it is still there |
 //! | `folder_id` | tells apart folders on disks that take turns at one path |
-//! | `told_vaults` | asks the user's other computers what their vaults have |
 
-mod file_list;
+pub mod file_list;
 mod folder_id;
 mod folders;
 mod memory;
-mod record;
-pub(crate) mod spare_records;
-pub(crate) mod told_vaults;
+pub mod record;
+pub mod spare_records;
 
 use std::path::Path;
 use std::sync::Arc;
 
+use crate::health::computers;
 use crdt::id::{BlobHash, PublicKey};
 
 use file_list::FileList;
+pub use folders::remember_merged_backup;
+pub use folders::remember_restored_backup;
 pub use folders::{FolderContents, blob_in_backup, look_at_folders, remember_backup, remember_folder};
-pub(crate) use folders::{remember_merged_backup, remember_restored_backup};
 use memory::{Memory, Remembered};
 pub use record::{CopyKind, CopyRecord, Presence, is_on_other_disk};
 
@@ -37,16 +37,20 @@ use crate::run::{Handle, Snapshot, clock_ms};
 
 /// The node's state for this module. Clones share it.
 #[derive(Clone, Default)]
-pub(crate) struct FurtherState {
-    memory: Arc<Memory>,
-    partners: Arc<told_vaults::Partners>,
+pub struct FurtherState {
+    pub memory: Arc<Memory>,
     /// Held during a look at the folders, so that a network disk that hangs blocks only one thread.
     looking: Arc<tokio::sync::Mutex<()>>,
 }
 
 /// Brings what is known of the further copies up to date, as far as that is possible within a moment.
 pub async fn refresh(handle: &Handle) {
-    tokio::join!(look_at_folders(handle), told_vaults::ask_all(handle));
+    let ask_own_computers = async {
+        for place in handle.features.copy_places() {
+            place.ask_own_computers(handle).await;
+        }
+    };
+    tokio::join!(look_at_folders(handle), ask_own_computers);
 }
 
 fn is_revoked(node: &Snapshot, device: &PublicKey) -> bool {
@@ -81,9 +85,7 @@ impl<'a> FurtherCopies<'a> {
     pub fn of(node: &'a Snapshot) -> Self {
         let mut copies = node.handle.further.memory.all(node.db());
 
-        let is_own = |device: PublicKey| {
-            told_vaults::is_other_own_computer(node, &device) || is_revoked(node, &device)
-        };
+        let is_own = |device: PublicKey| is_other_own_computer(node, &device) || is_revoked(node, &device);
         copies.retain(|copy| {
             copy.record.kind != CopyKind::Vault || PublicKey::from_hex(&copy.record.place).is_some_and(is_own)
         });
@@ -128,11 +130,7 @@ impl<'a> FurtherCopies<'a> {
 
     /// Those of these files that the backup in `folder` is not known to have, although its list is remembered. If the backup has a
     /// file of such a name, a report or a restore may have found that file damaged. Blocks.
-    pub(crate) fn unlisted_in_backup(
-        &self,
-        folder: &Path,
-        files: impl Iterator<Item = BlobHash>,
-    ) -> Vec<BlobHash> {
+    pub fn unlisted_in_backup(&self, folder: &Path, files: impl Iterator<Item = BlobHash>) -> Vec<BlobHash> {
         let is_there = |record: &CopyRecord| {
             record.kind == CopyKind::Backup
                 && Path::new(&record.place) == folder
@@ -199,4 +197,17 @@ impl<'a> FurtherCopies<'a> {
     fn lists(&self, copy: &Remembered, file: &BlobHash) -> bool {
         copy.files(self.node.db()).has(file)
     }
+}
+
+/// The hidden file in a folder that follows an album.
+pub const FOLLOW_LEDGER: &str = ".calotype-follow";
+
+/// The vaults of another home on this computer may be on this home's disk, so such a home is not asked.
+pub fn is_other_own_computer(node: &Snapshot, device: &PublicKey) -> bool {
+    let Some(known) = node.known_devices.get(device) else { return false };
+    let user = known.certificate.user();
+
+    Some(user) == node.user()
+        && computers::tag_of_device(known) != Some(computers::tag_of_this_computer())
+        && !node.is_device_revoked(&user, device)
 }

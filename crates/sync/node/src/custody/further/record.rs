@@ -32,7 +32,7 @@ pub enum Presence {
 
 impl Presence {
     /// Why a copy is not in its folder. `disk` is the mount point that the folder had when the copy was last seen. Blocks.
-    pub(crate) fn of_missing_copy(folder: &Path, disk: Option<&str>) -> Presence {
+    pub fn of_missing_copy(folder: &Path, disk: Option<&str>) -> Presence {
         let is_disk_there = disk.is_some_and(|disk| mount_point(folder).as_deref() == Some(Path::new(disk)));
 
         if is_disk_there { Presence::Gone } else { Presence::Away }
@@ -54,21 +54,21 @@ pub struct CopyRecord {
     /// When it was last found intact.
     pub seen_ms: u64,
     /// Its mark, and a few of its files. If one of them is missing or empty, the list of its files cannot be believed.
-    pub(super) sample_paths: Vec<PathBuf>,
+    pub sample_paths: Vec<PathBuf>,
     /// The writer's name for the state of the folder from which the list was made.
-    pub(super) version: Option<String>,
+    pub version: Option<String>,
     /// The digest of each bucket of the list.
-    pub(super) digests: Vec<u64>,
+    pub digests: Vec<u64>,
     /// Tells the folder from one on another disk that is mounted at the same place.
-    pub(super) folder_id: Option<u64>,
+    pub folder_id: Option<u64>,
     /// Whether another folder has taken its path since, or it has been gone for long. It is then kept only to find missing photos.
     #[serde(default)]
-    pub(super) is_earlier: bool,
+    pub is_earlier: bool,
 }
 
 impl CopyRecord {
     /// The record of a copy that is away, was written and seen at `time_ms`, and has no list yet.
-    pub(super) fn new(kind: CopyKind, place: String, time_ms: u64) -> Self {
+    pub fn new(kind: CopyKind, place: String, time_ms: u64) -> Self {
         CopyRecord {
             kind,
             place,

@@ -8,7 +8,7 @@ use super::memory::{Memory, RECORDS_OF_KIND_MAX};
 use super::record::{CopyKind, CopyRecord};
 
 /// The file's name.
-pub(crate) const FILE: &str = "backup-places.json";
+pub const FILE: &str = "backup-places.json";
 
 /// Held while the file is changed.
 static CHANGING: Mutex<()> = Mutex::new(());

@@ -124,6 +124,16 @@ impl JobHealth {
     }
 }
 
+impl JobHealth {
+    /// Whether the job has been out of reach for so long that it would need attention.
+    pub fn is_long_away(&self, now: u64) -> bool {
+        let is_away = self.error.as_ref().is_some_and(|error| error.code == messages::Code::Unreachable);
+        let unexcused = JobHealth { is_remark: false, ..self.clone() };
+
+        is_away && self.lost == 0 && unexcused.state(now) == JobState::Attention
+    }
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

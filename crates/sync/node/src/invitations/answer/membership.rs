@@ -62,7 +62,7 @@ pub(super) async fn let_in(
 }
 
 /// Makes a user a member, and waits until that is on disk.
-pub(crate) async fn grant_durably(
+pub async fn grant_durably(
     handle: &Handle,
     invite: Invite,
     inviter: Certificate,

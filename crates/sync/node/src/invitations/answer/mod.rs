@@ -25,7 +25,7 @@ use super::{MessageError, device, seats};
 use crate::run::{Handle, Node, clock_ms, rfc3339};
 use membership::let_in;
 
-pub(crate) use membership::grant_durably;
+pub use membership::grant_durably;
 pub(crate) use membership::warn_of_doubled_seats;
 pub use membership::{JoinRefusal, grant_membership};
 pub(crate) use seat_notes::SPACE;

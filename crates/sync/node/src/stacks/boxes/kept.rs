@@ -13,7 +13,7 @@ use crate::common::has_quit;
 use crate::run::{Handle, Node, Snapshot};
 
 /// The database's space with each [`BoxedEdit`] as JSON. A key is the id of its album, its photo and its file.
-pub(crate) const SPACE: &str = "kept-boxes";
+pub const SPACE: &str = "kept-boxes";
 
 fn key_of(edit: &BoxedEdit) -> Vec<u8> {
     [edit.album.0, edit.photo.0, edit.edit.0].concat()
@@ -60,7 +60,7 @@ pub(crate) fn ending_with(node: &Snapshot, id: AlbumId) -> Vec<BoxedEdit> {
 }
 
 /// Stores these boxes durably. That may use the store's reserve, since people quit albums on a full disk.
-pub(crate) async fn keep(handle: &Handle, edits: Vec<BoxedEdit>) -> Result<(), Failure> {
+pub async fn keep(handle: &Handle, edits: Vec<BoxedEdit>) -> Result<(), Failure> {
     if edits.is_empty() {
         return Ok(());
     }

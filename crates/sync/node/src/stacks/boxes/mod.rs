@@ -4,7 +4,7 @@
 //! or handing that over takes no choice back, so `reading` finds the box in the album's history. Only quitting ends that history, and
 //! `kept` then stores the boxes. A file without its location has another hash, so pictures are also known by their `Likeness`.
 
-pub(crate) mod kept;
+pub mod kept;
 mod likeness;
 mod reading;
 

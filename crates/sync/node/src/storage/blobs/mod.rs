@@ -24,7 +24,8 @@ use store::{BLOB_BYTES_MAX, CHUNK_BYTES, Part, PartError};
 use crate::run::{Handle, Input, Node};
 
 pub use crate::common::blocking;
-pub(crate) use parts::{ChunkOrder, OpenParts, chunks_here, fetch_chunks, find_parts};
+pub use parts::chunks_here;
+pub(crate) use parts::{ChunkOrder, OpenParts, fetch_chunks, find_parts};
 pub use reporting::reporting_bytes;
 pub(crate) use serving::{BlobPart, serve_chunk_list, serve_chunks, serve_part};
 pub use serving::{discard_if_damaged, read_chunk};

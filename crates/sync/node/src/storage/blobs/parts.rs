@@ -18,10 +18,10 @@ const OPEN_MAX: usize = 128;
 
 /// The parts that were used last. Opening one again would hash all its chunks.
 #[derive(Clone, Default)]
-pub(crate) struct OpenParts(Arc<Mutex<VecDeque<Part>>>);
+pub struct OpenParts(Arc<Mutex<VecDeque<Part>>>);
 
 impl OpenParts {
-    pub(crate) async fn open(&self, blobs: &Blobs, blob: BlobHash, size: u64) -> Result<Part, PartError> {
+    pub async fn open(&self, blobs: &Blobs, blob: BlobHash, size: u64) -> Result<Part, PartError> {
         let blobs = blobs.clone();
         let opened = blocking(move || blobs.part_begin(&blob.0, size)).await;
         self.close(blob);
@@ -41,7 +41,7 @@ impl OpenParts {
         self.open(blobs, blob, info.size).await.ok()
     }
 
-    pub(crate) fn close(&self, blob: BlobHash) {
+    pub fn close(&self, blob: BlobHash) {
         self.0.lock().retain(|part| part.hash() != blob.0);
     }
 }
@@ -114,7 +114,7 @@ async fn fill(source: &BlobSource<'_>, part: &Part, order: &ChunkOrder) -> Resul
     if missing().is_empty() { Ok(()) } else { Err(Outcome::Broken) }
 }
 
-pub(crate) fn chunks_here(part: &Part) -> Bits {
+pub fn chunks_here(part: &Part) -> Bits {
     let (mut here, mut start) = (Bits::default(), 0);
     for gap in part.missing() {
         here.insert_range(start..gap.start);

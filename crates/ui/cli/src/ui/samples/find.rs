@@ -1,6 +1,6 @@
 //! Sample replies of the commands that find photos.
 
-use node::find::duplicates::Compared;
+use search_index::duplicates::Compared;
 
 use super::types::*;
 use super::{HASH, HOSTILE_TEXT, OTHER_HASH, image};

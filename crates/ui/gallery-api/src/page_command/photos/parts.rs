@@ -1,7 +1,7 @@
 //! Decides which albums get a command about some photos, and reads the command once for each of them.
 
 use crdt::ImageView;
-use node::find::photo::Photo;
+use node::photos::photo::Photo;
 use node::stacks;
 use serde_json::{Value, json};
 

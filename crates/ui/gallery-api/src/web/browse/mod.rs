@@ -11,8 +11,8 @@ use std::collections::HashSet;
 
 use crdt::DatedFile;
 use crdt::note::is_same_tag;
-use node::find::photo::Photo;
 use node::images::pattern::Pattern;
+use node::photos::photo::Photo;
 use node::stacks::{PhotoPeople, Reach};
 use node::timeline::Timeline;
 

@@ -6,9 +6,10 @@
 use std::collections::HashMap;
 
 use crdt::DatedFile;
-use node::find::content::{self, Indexed};
-use node::find::places::Atlas;
-use node::find::words::Explanation;
+use search_index::content;
+use search_index::content::Indexed;
+use search_index::places::Atlas;
+use search_index::words::Explanation;
 
 use super::clusters::{MapBox, Point, clusters};
 use super::map::{PlaceNames, full_atlas, photo_points, places_of, title_of};

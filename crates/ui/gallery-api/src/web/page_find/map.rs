@@ -5,9 +5,10 @@
 use std::cmp::Reverse;
 use std::sync::Arc;
 
-use node::find::index::Kind;
-use node::find::places::{self, Atlas, Place};
 use node::stacks::ShownVersion;
+use search_index::index::Kind;
+use search_index::places;
+use search_index::places::{Atlas, Place};
 
 use super::clusters::{MapBox, Point, cell_of, clusters};
 use commands_core::prelude::*;
@@ -115,7 +116,8 @@ pub(super) async fn full_atlas(
     meant: &Meant,
     progress_sender: &ProgressSender,
 ) -> Result<(Arc<Atlas>, u64)> {
-    let coverage = meant.scope.update_index(node, Kind::Camera, progress_sender).await?;
+    let coverage =
+        search_index::index::update_scope(node, &meant.scope, Kind::Camera, progress_sender).await?;
     Ok((places::atlas(node, meant.scope.clone()).await?, coverage.waiting()))
 }
 

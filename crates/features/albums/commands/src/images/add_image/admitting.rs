@@ -1,7 +1,7 @@
 //! Takes the files of an import through the gate (`commands_core::admission`): once before they are read, so that a question or a
 //! refusal does not come after an hour's work, and once when their hashes are known.
 
-use node::images::import::{FailedFile, ImportedFile, failed_file};
+use album_import::{FailedFile, ImportedFile, failed_file};
 
 use super::FoundBy;
 use super::sources::Sources;

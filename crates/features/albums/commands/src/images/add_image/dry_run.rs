@@ -1,6 +1,6 @@
 //! `add-image --dry-run`: the files are read and checked as for an import, and the reply says what would become of them.
 
-use node::images::import::ImportedFile;
+use album_import::ImportedFile;
 
 use super::{AddedImages, removed};
 use crate::images::importing::Outcomes;

@@ -22,9 +22,9 @@ mod words;
 
 use std::ffi::OsString;
 
+use album_import::library::SentFolders;
+use album_import::{CheckedFile, EXCLUDED, Exclusions, FoundPath, Import, ImportedFile};
 use crdt::fact::Image;
-use node::images::import::{self, CheckedFile, EXCLUDED, Exclusions, FoundPath, Import, ImportedFile};
-use node::images::library::SentFolders;
 use node::loading::{AlbumUse, OneAlbum};
 
 use self::admitting::Admitting;
@@ -387,7 +387,7 @@ pub fn read_exclusions(patterns: &[String], paths: &[PathBuf]) -> Result<Exclusi
 /// Finds the files to import at these paths, which may be folders. The report gets what cannot be imported.
 fn list_files(paths: &[PathBuf], is_excluded: IsExcluded<'_>, report: &mut AddedImages) -> Vec<PathBuf> {
     let mut files = Vec::new();
-    import::find_files(paths, &mut |found| files.extend(report.note_found(found, is_excluded)));
+    album_import::find_files(paths, &mut |found| files.extend(report.note_found(found, is_excluded)));
     report.left_out.sort_by(|one, other| one.kind.cmp(&other.kind));
     files
 }
@@ -506,7 +506,7 @@ impl AddedImages {
             Ok::<_, Failure>((self, images.into_iter().map(|(_, it)| Fact::Image(it)).chain(words).collect()))
         };
         let (report, facts) = node.with(make_facts).await??;
-        node::vaults::keep_until_admitted(node, id, facts).await.map(|()| report)
+        node.keep_until_admitted(id, facts).await.map(|()| report)
     }
 
     /// Adds the images and the words to the album, and returns the report and the id of the command.

@@ -1,8 +1,8 @@
 //! The films of an import that have no preview: frames from a browser, a second try, and what the user is told.
 
+use album_import::library::SentFolders;
+use album_import::poster::late;
 use base64::prelude::{BASE64_STANDARD, Engine as _};
-use node::images::library::SentFolders;
-use node::images::poster::late;
 
 use super::AddedImages;
 use commands_core::prelude::*;

@@ -1,8 +1,8 @@
 //! Keeps removed images from coming back with their files. Removing an image does not delete the file that it was added from,
 //! so each later look into that folder finds it again, perhaps under another name. It is recognised by the hash of its bytes.
 
+use album_import::UnwantedFiles;
 use crdt::story::Undos;
-use node::images::import::UnwantedFiles;
 use node::keep::aside;
 
 use crate::images::add_image::stated::Stated;

@@ -1,7 +1,7 @@
 //! The reply of `add-image`: what became of each file. `add_image/mod.rs` fills it in while it imports. This file decides whether the
 //! command counts as failed, and how the reply reads as text.
 
-use node::images::import::{FailedFile, KnownFile};
+use album_import::{FailedFile, KnownFile};
 
 use super::removed::{self, RemovedFile};
 use super::words::{LostWords, WordCounts};
@@ -221,7 +221,7 @@ impl AddedImages {
         let mut names_by_reason = BTreeMap::<&str, Vec<String>>::new();
         let mut warnings = String::new();
         for lost in &self.words_left_out {
-            if lost.reason == node::images::import::LIBRARY_WARNING {
+            if lost.reason == album_import::LIBRARY_WARNING {
                 warnings += &format!("  warning: {}: {}\n", clean(&lost.path), lost.reason);
             } else {
                 names_by_reason.entry(&lost.reason).or_default().push(file_name(&lost.path).to_owned());
@@ -278,11 +278,11 @@ impl AddedImages {
         let line = |(why, paths): (&String, &Vec<String>)| {
             let names: Vec<String> = paths.iter().map(|path| file_name(path).to_owned()).collect();
             let mut text = format!("  not added, {}: {}\n", shorten(why, 40), human::list_names(&names, 5));
-            if why == node::images::import::APPLE_LIBRARY {
-                text += &format!("    {}\n", node::images::import::APPLE_LIBRARY_HINT);
+            if why == album_import::APPLE_LIBRARY {
+                text += &format!("    {}\n", album_import::APPLE_LIBRARY_HINT);
             }
-            if why == node::images::import::OWN_FOLDER {
-                text += &format!("    {}\n", node::images::import::OWN_FOLDER_HINT);
+            if why == album_import::OWN_FOLDER {
+                text += &format!("    {}\n", album_import::OWN_FOLDER_HINT);
             }
             text
         };

@@ -3,10 +3,11 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use node::images::import::{EXCLUDED, Exclusions, Import, ImportedFile, failed_file, name_as_text};
-use node::images::library::{
+use album_import::library::{
     Archives, FoundWords, SentFolders, Surroundings, Withheld, WordsReader, archives_at,
 };
+use album_import::{EXCLUDED, Exclusions, Import, ImportedFile, failed_file};
+use node::images::name_text::name_as_text;
 
 use super::{AddedImages, list_files};
 use crate::images::importing::{Outcomes, import_part};
@@ -149,7 +150,7 @@ impl Sources {
         }
         let found = self.reader.take();
         self.leave_out_sidecars(&found.sidecars, &mut outcomes, report);
-        let is_withheld = |outcome: &mut Result<_, node::images::import::FailedFile>| {
+        let is_withheld = |outcome: &mut Result<_, album_import::FailedFile>| {
             outcome.as_ref().is_err_and(|it| Withheld::is_wish(&it.message))
         };
         for failed in outcomes.extract_if(.., is_withheld).filter_map(Result::err) {
@@ -165,7 +166,7 @@ impl Sources {
         outcomes: &mut Outcomes,
         report: &mut AddedImages,
     ) {
-        let is_sidecar = |outcome: &Result<ImportedFile, node::images::import::FailedFile>| {
+        let is_sidecar = |outcome: &Result<ImportedFile, album_import::FailedFile>| {
             outcome.as_ref().is_err_and(|failed| sidecars.contains(Path::new(&failed.path)))
         };
         outcomes.retain(|outcome| !is_sidecar(outcome));

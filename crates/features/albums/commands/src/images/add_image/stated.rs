@@ -1,7 +1,6 @@
 //! What a client says of a file besides its bytes: when it was made, and in which folder it lies.
 
 use crdt::note::Source;
-use dav::StagedFile;
 
 use commands_core::outsiders::tags::PHONE_TAG_START;
 use commands_core::prelude::*;
@@ -30,12 +29,13 @@ impl Stated {
         Stated { date, tags: Vec::new() }
     }
 
-    pub fn new(file: &StagedFile, label: Option<&str>) -> Self {
+    /// For a file from a phone with this label, in these nested folders.
+    pub fn new(made: Option<u64>, folders: &[String], label: Option<&str>) -> Self {
         // Every other level stays, because the root of `People/Anna` is what keeps that name from guests.
-        let mut tags = file.folders.clone();
+        let mut tags = folders.to_vec();
         tags.retain(|name| !is_date(name) && !UPLOAD_FOLDERS.contains(&name.to_lowercase().as_str()));
         tags.extend(label.map(|label| format!("{PHONE_TAG_START}{label}")));
-        Stated { tags, ..Stated::made_at(file.made) }
+        Stated { tags, ..Stated::made_at(made) }
     }
 
     /// The stated date, if it says more than `own`, which the file has from `source`.

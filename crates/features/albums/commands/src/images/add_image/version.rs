@@ -5,12 +5,12 @@
 //!
 //! Effects of `AddVersion`: part of `add-image`.
 
+use album_import::{Import, ImportedFile};
 use crdt::ImageView;
 use crdt::fact::{Image, Version};
 use crdt::id::Digest;
 use decoder::explain::ExplainedError as _;
 use lab_client::ALGORITHM_ENGINE;
-use node::images::import::{Import, ImportedFile};
 use node::stacks;
 
 use super::AddedImages;

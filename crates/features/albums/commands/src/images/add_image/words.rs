@@ -4,14 +4,14 @@
 
 use std::path::Path;
 
+use album_import::ImportedFile;
+use album_import::library::{FileWords, FoundWords};
 use crdt::fact::{Image, Version};
 use crdt::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crdt::name::NameError;
 use crdt::note::people::NO;
 use crdt::note::{self, Field, Note, Source};
 use metadata::{Credits, Exported};
-use node::images::import::ImportedFile;
-use node::images::library::{FileWords, FoundWords};
 
 use super::people::{self, Bringing};
 use crate::images::importing::Outcomes;

@@ -10,8 +10,8 @@ use super::listing::{read_small_file, replace_file};
 use crate::images::writing::ImageToWrite;
 use commands_core::prelude::*;
 
-const FILE_NAME: &str = node::images::import::ALBUM_TEXT;
-const ID_LABEL: &str = node::images::import::ALBUM_ID_LABEL;
+const FILE_NAME: &str = album_import::ALBUM_TEXT;
+const ID_LABEL: &str = album_import::ALBUM_ID_LABEL;
 /// The line with the id is looked for in this many bytes at the start.
 const HEAD_BYTES: usize = 64 << 10;
 const EDITED_FILES_MAX: usize = 100;

@@ -12,7 +12,7 @@ use crate::images::file_names::make_portable;
 use crate::images::writing::io_failure;
 use commands_core::prelude::*;
 
-pub(super) const MARK_NAME: &str = node::images::import::ALBUM_MARK;
+pub(super) const MARK_NAME: &str = album_import::ALBUM_MARK;
 /// Leaves room for digits of the album's id within the 255 bytes of a name.
 const NAME_BYTES_MAX: usize = 180;
 

@@ -34,7 +34,7 @@ fn version_of(tree: &Path) -> String {
 
 fn contents_of(tree: &Path) -> Option<FolderContents> {
     let mut originals = Vec::new();
-    let mut sample_paths = vec![tree.join(node::images::import::TREE_MARK)];
+    let mut sample_paths = vec![tree.join(album_import::TREE_MARK)];
 
     for folder in album_folders(tree) {
         let mut in_folder = originals_in(&folder);

@@ -10,7 +10,7 @@ use commands_core::prelude::*;
 use commands_core::progress::report_progress;
 
 /// The file that marks a folder as a tree.
-const MARK_NAME: &str = node::images::import::TREE_MARK;
+const MARK_NAME: &str = album_import::TREE_MARK;
 const LOCK_RETRY: Duration = Duration::from_millis(200);
 
 /// What has started an export.

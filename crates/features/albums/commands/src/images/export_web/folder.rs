@@ -24,8 +24,8 @@ use commands_core::prelude::*;
 /// stay in a folder that is put on the web.
 const MADE_FOR_VISITORS: Permit = Permit::because(Reason::NoOriginal);
 
-const PAGE: &str = node::images::import::PAGE;
-const FILES: &str = node::images::import::PAGE_FILES;
+const PAGE: &str = album_import::PAGE;
+const FILES: &str = album_import::PAGE_FILES;
 /// How the names of `ordinary_temp_file` begin.
 const UNFINISHED: &str = ".calotype-";
 /// An `index.html` says within so many bytes whose it is.

@@ -145,7 +145,7 @@ impl Maker {
         };
         let (folder, progress_sender) = (self.folder.clone(), self.progress_sender.clone());
         let activity = format!("exporting {}", film.name);
-        let _turn = node::images::poster::Turn::wait().await;
+        let _turn = album_import::poster::Turn::wait().await;
         let written = blocking(move || {
             let temp = folder.new_file()?;
             let report = &mut |done_ms: u64, total_ms: u64| {
@@ -178,7 +178,7 @@ impl Maker {
         let Some(path) = self.fetcher.fetch(file, &view.name).await? else { return Ok(None) };
 
         let picture =
-            Box::pin(node::images::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE)).await;
+            Box::pin(album_import::poster::decode_still(&self.node.decoder, &path, kind, LARGE_SIDE)).await;
         transfers::end_use(&self.node, vec![file]);
         Ok(Some(picture))
     }
@@ -197,7 +197,7 @@ impl Maker {
 
     /// The preview that this machine has made in place of an outdated one, if it has.
     async fn decode_renewed_preview(&self, file: BlobHash) -> Option<Picture> {
-        let path = node::find::index::renewed_preview(&self.node, &file)?;
+        let path = search_index::index::renewed_preview(&self.node, &file)?;
         let bytes = blocking(move || std::fs::read(path)).await.ok()?;
         self.decoders.decode(&bytes).await.ok()
     }

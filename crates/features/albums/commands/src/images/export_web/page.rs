@@ -19,7 +19,7 @@ const FIXED_FILES: [(&str, &str); 4] = [
 ];
 pub(super) const LIST_FILE: &str = "album.js";
 /// How the mark begins by which a later export knows the page.
-pub(super) const MARK_START: &str = node::images::import::PAGE_MARK_START;
+pub(super) const MARK_START: &str = album_import::PAGE_MARK_START;
 
 /// The names and texts of the files beside the list.
 pub(super) fn files() -> Vec<(&'static str, String)> {

@@ -49,7 +49,7 @@ impl FolderWriter {
 
         if store::is_empty_folder(&writer.dir).unwrap_or(false) {
             // Some disks keep no labels.
-            let _ = platform::disk::set_label(&writer.dir, node::images::import::EXPORT_LABEL);
+            let _ = platform::disk::set_label(&writer.dir, album_import::EXPORT_LABEL);
         }
         Ok(writer)
     }

@@ -2,7 +2,7 @@
 
 use crdt::ImageView;
 use node::account::called::NamesToShow;
-use node::find::photo::Photo;
+use node::photos::photo::Photo;
 use node::stacks::Stacks;
 
 use super::{ImageToWrite, ImageWriter, WriteOutcome};

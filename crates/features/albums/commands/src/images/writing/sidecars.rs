@@ -12,7 +12,7 @@ use commands_core::prelude::*;
 
 /// The words of an image, for its sidecar. Size and boxes are those of the upright picture, until `Sidecar::of` has the file.
 pub(crate) fn words_of(node: &Snapshot, album: &Album, image: &crdt::fact::Image) -> Words {
-    let words = node::images::library::album_words(node, album, image);
+    let words = node::images::album_words::album_words(node, album, image);
     Words { tags: keywords(album, &image.hash, &words.people), ..words }
 }
 

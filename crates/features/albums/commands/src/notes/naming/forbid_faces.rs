@@ -49,7 +49,7 @@ impl Command for ForbidFaces {
             Ok(())
         })
         .await?;
-        node::find::faces::tidy(node).await;
+        search_index::faces::tidy(node).await;
         Ok(reply)
     }
 }

@@ -1,10 +1,12 @@
 //! Brings an album here from its vault alone, by a link (`join`).
 
 use crdt::keys::KeyPair;
-use node::vaults::{Place, Site, links_of};
+use node::invitations::links::links_of;
 use remote::Address;
+use remote::Place;
 use tokio::time::Instant;
 use vault_format::Link;
+use vault_sync::Site;
 
 use crate::account::Session;
 use crate::account::recovering::keep;

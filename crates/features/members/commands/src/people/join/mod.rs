@@ -38,10 +38,10 @@ use crate::account::register::{Register, stopped_before_account};
 use crate::account::returning::search_albums;
 use crate::account::{CENTRAL_WAIT, Session};
 use albums_commands::albums::entering::{ENTER_WAIT, next_steps, open_album, wait_until_readmitted};
+use commands_core::arguments::place::typed_address;
 use commands_core::arguments::when;
 use commands_core::common::codes;
 use commands_core::prelude::*;
-use vaults_commands::typed_address;
 
 /// Time between two checks whether the device that has answered is linked.
 const LINK_CHECK_INTERVAL: Duration = Duration::from_millis(20);

@@ -7,7 +7,7 @@
 use std::io;
 use std::path::Path;
 
-use node::images::import::REMOVED_FOLDER;
+use album_import::REMOVED_FOLDER;
 use platform::deleting::{Permit, Reason};
 use platform::disk::move_without_replacing;
 use store::{BlobError, Blobs};

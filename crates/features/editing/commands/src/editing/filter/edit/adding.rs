@@ -2,7 +2,7 @@
 
 use crdt::fact::Image;
 use crdt::note::{Field, Note};
-use node::find::photo::turn_with_photo;
+use node::photos::photo::turn_with_photo;
 use node::stacks::Stacks;
 
 use super::catching_up::{changed_meanwhile, choices_of};

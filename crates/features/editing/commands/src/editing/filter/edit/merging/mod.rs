@@ -11,7 +11,6 @@ use std::sync::Arc;
 
 use crdt::FactId;
 use crdt::fact::Image;
-use node::BackgroundTask;
 use node::overruled::Merging;
 
 pub use self::rule::{DueMerge, due_after_undo, due_merges};
@@ -54,8 +53,9 @@ struct Outcome {
 }
 
 /// Merges after each sync, until the node ends. It begins with a look, since the last run may have ended before it had told the user.
-pub const TASK: BackgroundTask =
-    BackgroundTask::Chore(|node| Box::pin(async move { while merge_after_sync(&node).await.is_ok() {} }));
+pub(crate) async fn keep_merging(node: Handle) {
+    while merge_after_sync(&node).await.is_ok() {}
+}
 
 /// Returns when there is a reason to look again. Fails only when the node has ended.
 async fn merge_after_sync(node: &Handle) -> Result<()> {

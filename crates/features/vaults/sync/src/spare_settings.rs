@@ -1,0 +1,129 @@
+//! Keeps a spare copy of the vaults' settings in a private file of the home. Checkpoints have only the albums' edits, so one damaged
+//! page of the database could otherwise make this computer forget where its vaults are. `fsck` puts the settings back.
+//!
+//! The copy has no trust, because trust permits deleting originals. A person has to give it again.
+
+use std::collections::BTreeMap;
+
+use crate::HasVaults as _;
+use crdt::id::{AlbumId, VaultId};
+use decoder::explain::ExplainedError as _;
+use serde::{Deserialize, Serialize};
+use store::{Db, Home, Write};
+
+use crate::{CHOICES, Choices, Key, Library, Result, key_bytes, library, parse_key};
+use node::common::blocking;
+use node::run::Handle;
+
+/// The file's name. It has secrets, and a backup leaves it out.
+pub const FILE: &str = "vault-settings.json";
+
+#[derive(Default, Serialize, Deserialize)]
+#[serde(default)]
+struct SpareSettings {
+    libraries: Vec<Library>,
+    vaults: Vec<(AlbumId, VaultId, Choices)>,
+}
+
+impl SpareSettings {
+    /// A file that is missing or damaged has no settings.
+    fn of_file(home: &Home) -> Self {
+        let json = home.read_private(FILE).ok().flatten();
+        json.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
+    }
+
+    fn to_json(&self) -> Vec<u8> {
+        serde_json::to_vec(self).expect("plain data has a JSON text")
+    }
+
+    /// Takes over what the database has. Returns `None` if that cannot be read.
+    fn updated_from(self, db: &Db) -> Option<Self> {
+        let mut libraries: BTreeMap<VaultId, Library> =
+            self.libraries.into_iter().map(|library| (library.id, library)).collect();
+        for (_, json) in db.scan(library::SPACE, b"").ok()? {
+            let library: Library = serde_json::from_slice(&json).ok()?;
+            libraries.insert(library.id, library);
+        }
+
+        let mut vaults: BTreeMap<Key, Choices> =
+            self.vaults.into_iter().map(|(album, vault, choices)| ((album, vault), choices)).collect();
+        for (key, json) in db.scan(CHOICES, b"").ok()? {
+            vaults.insert(parse_key(&key)?, lasting_part(serde_json::from_slice(&json).ok()?));
+        }
+
+        // A vault in a library has no place of its own, and nothing to keep unless it was switched off.
+        vaults.retain(|_, choices| choices.place.is_some() || choices.is_off);
+
+        Some(SpareSettings {
+            libraries: libraries.into_values().collect(),
+            vaults: vaults.into_iter().map(|((album, vault), choices)| (album, vault, choices)).collect(),
+        })
+    }
+}
+
+/// Leaves out the trust, and all that the next visit of the vault finds out again.
+fn lasting_part(choices: Choices) -> Choices {
+    let Choices { place, name, previews_only, outlives_fact, is_off, has_gone_on, link, .. } = choices;
+
+    Choices { place, name, previews_only, outlives_fact, is_off, has_gone_on, link, ..Choices::default() }
+}
+
+/// Brings the copy up to date. `removed_library` is one that the user has just removed.
+pub(super) async fn update(handle: &Handle, removed_library: Option<VaultId>) {
+    let Ok((home, db)) = handle.with(|node| (node.home.clone(), node.db().clone())).await else {
+        return;
+    };
+    let storing = handle.vaults().shared.lock().storing.clone();
+    let _turn = storing.lock().await;
+
+    let write = move || {
+        let mut old = SpareSettings::of_file(&home);
+        let old_json = old.to_json();
+        old.libraries.retain(|library| Some(library.id) != removed_library);
+
+        // A database that may have lost values must not empty the copy. A sound one replaces it.
+        let base =
+            if node::storage::unlisted::may_have_lost_edits(&db) { old } else { SpareSettings::default() };
+        let Some(new_json) = base.updated_from(&db).map(|new| new.to_json()) else { return };
+
+        if new_json != old_json
+            && let Err(error) = home.write_private(FILE, &new_json)
+        {
+            tracing::info!("the spare copy of the vaults' settings is not stored: {error}");
+        }
+    };
+    blocking(write).await;
+}
+
+/// Puts the settings back that a repaired database lacks. Returns the places of the vaults that are in use again. Blocks.
+pub(crate) fn put_back(home: &Home, db: &Db) -> Result<Vec<String>> {
+    let spare = SpareSettings::of_file(home);
+    let albums = db.albums().map_err(node::explain_read_error)?;
+    let is_lost = |space: &str, key: &[u8]| matches!(db.get(space, key), Ok(None));
+
+    let mut writes = Vec::new();
+    let mut places = Vec::new();
+    for library in spare.libraries.iter().filter(|library| is_lost(library::SPACE, &library.id.0)) {
+        let value = serde_json::to_vec(library).expect("plain data has a JSON text");
+        writes.push(Write::Put { space: library::SPACE, key: library.id.0.to_vec(), value });
+        places.push(library.place.address.to_string());
+    }
+
+    for (album, vault, choices) in &spare.vaults {
+        let key = key_bytes((*album, *vault));
+        if !is_lost(CHOICES, &key) {
+            continue;
+        }
+
+        let value = serde_json::to_vec(choices).expect("plain data has a JSON text");
+        writes.push(Write::Put { space: CHOICES, key, value });
+        if !choices.is_off && albums.contains(&album.0) {
+            places.extend(choices.place.as_ref().map(|place| place.address.to_string()));
+        }
+    }
+
+    if !writes.is_empty() {
+        db.commit_wait(writes).map_err(|error| error.failure())?;
+    }
+    Ok(places)
+}
