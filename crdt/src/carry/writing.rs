@@ -131,24 +131,6 @@ impl<'a> Copies<'a> {
 }
 
 impl Album {
-    /// The removals that repeat withdrawals, as far as this user may write them. They change nothing that people see. An heir's plan
-    /// has them, and a computer with 0.1.3 writes them by itself.
-    pub fn confirmations(&self, user: &UserId) -> Draft {
-        let may_remove = |fact: &FactPosition| {
-            let is_writer = self.graph.author(fact.op) == *user;
-            self.may(user, self.graph.packed(*fact).remove_need(is_writer))
-        };
-
-        // Older programs do not show others' stars anyway.
-        let hidden = self.carried.hidden.iter().copied();
-        let shown_there = hidden.filter(|fact| self.graph.packed(*fact).others_stars().is_none());
-        let withdrawn = shown_there.filter(|fact| self.takers_of(*fact).next().is_some());
-        Draft {
-            facts: Vec::new(),
-            removes: withdrawn.filter(may_remove).map(|fact| self.fact_id(fact)).collect(),
-        }
-    }
-
     /// Whether a rating from another album is newer than the one that counts for this user here.
     pub(super) fn lacks_rating(&self, user: &UserId, rating: &Fact) -> bool {
         let Fact::Rating { image, at, .. } = rating else { return false };

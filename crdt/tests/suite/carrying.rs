@@ -301,6 +301,7 @@ fn an_author_takes_out_what_the_heir_wrote_and_nobody_else_can() {
     let forged = format!(r#"{{"kind":"chat","withdraws":"{}","facts":[0,1,2,999]}}"#, owners.header);
     new[CAROL].say(Fact::verbatim(forged));
 
+    let withdrawn = entry(&new[CAROL], "c");
     remove(&mut new[CAROL], "c");
     let album = &new[CAROL].album;
     assert!(matches!(album.deeds(&album.history().next().unwrap())[..], [Deed::Removed { count: 1, .. }]));
@@ -311,9 +312,8 @@ fn an_author_takes_out_what_the_heir_wrote_and_nobody_else_can() {
     assert_eq!(new[HEIR].names(), ["d", "o"]);
     assert_eq!((entries_in_digest(&new[HEIR]), new[HEIR].album.ratings(&blob("o")).count()), (3, 0));
 
-    // The confirmation is for older programs. The removal stays hers, and she can undo it.
-    let confirmation = new[HEIR].album.confirmations(&user(b'B'));
-    new[HEIR].ask(confirmation).unwrap();
+    // Stored albums have removals by which an heir repeated a withdrawal. The removal stays hers, and she can undo it.
+    new[HEIR].ask(Draft { facts: vec![], removes: vec![withdrawn] }).unwrap();
     meet(&mut new);
     assert_eq!((entries_in_digest(&new[HEIR]), new[HEIR].album.gone()[0].removed_by), (2, user(b'C')));
     undo(&mut new[CAROL]);

@@ -90,7 +90,7 @@ impl Carrying<'_> {
             tombstones: Tombstones::of(to),
             revoked: to.revoked_devices().chain(to.inherited_revocations()).collect(),
             facts: Labelled::new(from, writer, self.now),
-            removes: to.confirmations(&writer).removes,
+            removes: Vec::new(),
             plan: Plan::default(),
         };
         planner.run()

@@ -181,7 +181,6 @@ impl Family {
         }
 
         self.carry_late_changes(device);
-        self.homes[device].confirm_withdrawals();
     }
 
     fn carry_late_changes(&mut self, device: usize) {

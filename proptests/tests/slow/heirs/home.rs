@@ -139,13 +139,6 @@ impl Home {
         self.marks.insert(archive, mark) != Some(mark)
     }
 
-    pub(crate) fn confirm_withdrawals(&mut self) {
-        let draft = self.album().confirmations(&self.user());
-        if !draft.removes.is_empty() {
-            self.write(self.in_use, draft);
-        }
-    }
-
     /// The album with which this device can compare a successor's claims.
     pub(crate) fn source_of(&self, album: &Album) -> Option<&Album> {
         let source = self.albums.get(&album.continues()?)?;

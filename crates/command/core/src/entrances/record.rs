@@ -30,7 +30,7 @@ pub struct Record {
     pub ports: Ports,
     pub links: Vec<PairingLink>,
     pub browsers: Vec<Browser>,
-    #[serde(with = "super::stored_guests")]
+    #[serde(deserialize_with = "super::stored_guests::deserialize")]
     pub guests: Vec<Guest>,
     pub proxy: Option<Proxy>,
     pub connections: Vec<DavConnection>,
@@ -136,8 +136,8 @@ pub struct Guest {
     pub may_download: bool,
     #[serde(default)]
     pub sees_names: bool,
-    /// `None` is the whole album. It is stored within `album`: see `stored_guests.rs`.
-    #[serde(skip)]
+    /// `None` is the whole album.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
     pub chosen: Option<crate::outsiders::chosen::ChosenPhotos>,
     /// How many more bytes its guests may send; `None` if they may not add.
     pub bytes_left: Option<u64>,

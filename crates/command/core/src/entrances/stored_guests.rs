@@ -1,28 +1,14 @@
-//! How the record stores a guest link that shows only chosen photos.
-//!
-//! The photos stand in the field `album`, as `ID only HASH HASH`.
+//! Reads the guest links of a record. Those that were stored before 0.3.0 have their chosen photos in the field `album`, as
+//! `ID only HASH HASH`.
 
+use serde::Deserializer;
 use serde::de::Error as _;
-use serde::{Deserializer, Serializer};
 
 use super::Guest;
 use crate::outsiders::chosen::ChosenPhotos;
 use crate::prelude::*;
 
 const SEPARATOR: &str = " only ";
-
-pub(super) fn serialize<S: Serializer>(
-    guests: &[Guest],
-    serializer: S,
-) -> std::result::Result<S::Ok, S::Error> {
-    let stored = guests.iter().cloned().map(|mut guest| {
-        if let Some(chosen) = guest.chosen.take() {
-            guest.album = format!("{}{SEPARATOR}{}", guest.album, String::from(chosen));
-        }
-        guest
-    });
-    serializer.collect_seq(stored)
-}
 
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(
     deserializer: D,

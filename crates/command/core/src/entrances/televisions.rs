@@ -2,8 +2,6 @@
 //!
 //! A TV comes in by three steps. The user opens an *invitation*, and with it a port. The TV's browser asks there for a *code*: six
 //! digits to show, and a secret to keep. The user types the digits, and from then on that secret opens one album.
-//!
-//! None of this stands among the record's guests or browsers. So a program that knows no TVs gives them nothing.
 
 use std::net::{IpAddr, SocketAddr};
 

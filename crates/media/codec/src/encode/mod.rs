@@ -82,7 +82,7 @@ pub fn encode_filtered(
 
     let source = if probe.is_lossy_webp { Media::Jpeg } else { probe.media };
 
-    // Earlier programs cannot check a file with the newer id, so it is used only where it makes a difference.
+    // The boxes stay if the recipe has not moved the faces. Otherwise the encoder's id says that they were left out.
     if kept_xmp(&metadata.after_recipe(probe, recipe)) == kept_xmp(metadata) {
         encode_version(raster, source, metadata)
     } else {

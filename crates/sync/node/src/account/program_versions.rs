@@ -14,8 +14,6 @@ use crate::run::{Node, Snapshot};
 pub const OWN: &str = env!("CARGO_PKG_VERSION");
 /// What `--version` prints in all releases that tell none to their peers.
 pub(crate) const UNTOLD: &str = "0.1.0";
-/// The releases that give the central server only member lists.
-const BEFORE_MEMBER_OPS: [&str; 3] = [UNTOLD, "0.1.1", "0.1.2"];
 /// The longest version that is shown.
 const BYTES_MAX: usize = 32;
 
@@ -37,17 +35,6 @@ fn checked(told: Option<&str>) -> &str {
         Some(text) if (1..=BYTES_MAX).contains(&text.len()) && text.bytes().all(is_plain) => text,
         Some(_) => "unknown",
     }
-}
-
-/// Whether a device told no version when it was linked last.
-pub(crate) fn is_untold(node: &Snapshot, device: &PublicKey) -> bool {
-    matches!(node.db().get(SPACE, &device.0), Ok(Some(version)) if version == UNTOLD.as_bytes())
-}
-
-/// Whether a device is known to give the central server its ops about members.
-pub(crate) fn passes_on_member_ops(node: &Snapshot, device: &PublicKey) -> bool {
-    let version = node.db().get(SPACE, &device.0).ok().flatten();
-    version.is_some_and(|version| !BEFORE_MEMBER_OPS.iter().any(|older| older.as_bytes() == version))
 }
 
 /// Whether a device is known to ask before it shares an album that phones add to. 0.1.3 was the last release that did not.

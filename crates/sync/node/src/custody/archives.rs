@@ -11,7 +11,6 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash};
 
 use super::{Custody, HomePlace, Place, Verdict};
-use crate::account::program_versions;
 use crate::run::Snapshot;
 
 /// The places in one album's archives, at one moment.
@@ -65,12 +64,8 @@ pub(super) fn cut_off_those_elsewhere(node: &Snapshot, album: &Album, homes: &mu
     for (_, home) in homes {
         home.contact.is_cut_off |= match followers.get(&home.user) {
             Some(chosen) => *chosen != album.id(),
-            // A newcomer has nothing to choose. Nor has a program that tells no version, which uses both albums.
-            None => {
-                album.owner() != Some(home.user)
-                    && may_use_old_album(home)
-                    && !program_versions::is_untold(node, &home.device)
-            }
+            // A newcomer has nothing to choose.
+            None => album.owner() != Some(home.user) && may_use_old_album(home),
         };
     }
 }

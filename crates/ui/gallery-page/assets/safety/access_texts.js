@@ -60,7 +60,7 @@ export function accessFindings({ receipts, void_removals: voidRemovals = [], not
 
   for (const { users, album, by } of unlisted) {
     const title = t("{by} may have removed {who} from {album}", { by, who: listed(users), album });
-    add("warning", title, t("They still get photos from this computer, because an older calotype does not pass a removal on."));
+    add("warning", title, t("They still get photos from this computer, because its backup may be older than the removal."));
   }
 
   for (const { user, album, by, revoked, in_forerunner: inForerunner, readmitted } of paused) {

@@ -373,30 +373,14 @@ pub fn of_purges_out_of_reach(node: &Snapshot, album: &Album) -> Option<Successi
     let names = gone_on_from(node, album)?.users;
     let first = names.first()?.clone();
 
-    let mut text = format!(
+    let text = format!(
         "{} left {} for another album. A purge here does not reach that album, so they keep the photos that it has",
         human::list_names(&names, 5),
         node.name_with_owner(album)
     );
-    if may_have_switched_unseen(node, album) {
-        text += ". Members who run calotype 0.1.0 may have switched too, even if their copy is listed as hidden or deleted";
-    }
 
     let fix = "ask its owner to purge them there. If you switch, your purges are repeated there as far as your role allows".to_owned();
     Some(note(Kind::PurgeOutOfReach, album, first, text, fix))
-}
-
-/// Whether a member who seems to have stayed may run a release that enters a successor without telling the old album. Blocks.
-fn may_have_switched_unseen(node: &Snapshot, album: &Album) -> bool {
-    let followers = album.followers();
-
-    album.members().any(|member| {
-        let is_other_member = member.role > Role::None && Some(member.user) != node.user();
-        let has_switched = followers.get(&member.user).is_some_and(|followed| *followed != album.id());
-
-        // The same releases that set purged photos aside also tell which album their user follows.
-        is_other_member && !has_switched && !for_adders::is_known_to_set_aside(node, album, member.user)
-    })
 }
 
 /// The links that still lead to the old album. The heir is told of all, and anybody else of their own.

@@ -43,8 +43,8 @@ impl Command for ExpireTrash {
             let message = match self.after.map(|seconds| period::text(Duration::from_secs(seconds))) {
                 Some(time) => format!(
                     "images are purged after {time} in the trash of {}, counted from now at the earliest; your computers do \
-                     that while calotype runs. Photos that others added may then be permanently gone too, above all if they have left, \
-                     run calotype 0.1.0 or have never connected",
+                     that while calotype runs. Photos that others added may then be permanently gone too, above all if they have left \
+                     or have never connected",
                     album.name()
                 ),
                 None => format!("nothing leaves the trash of {} automatically", album.name()),

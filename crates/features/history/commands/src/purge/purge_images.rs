@@ -122,7 +122,7 @@ pub struct PurgedImage {
     pub is_version: bool,
     /// Whether it goes from the album, and not from the trash.
     pub in_album: bool,
-    /// Whether older programs go on showing it, because the user may not remove its entry.
+    /// Whether only the purge hides it, because the user may not remove its entry. Scripts know it by this name.
     pub shown_by_older: bool,
 }
 
@@ -641,13 +641,6 @@ impl PurgedImages {
                 next: None,
             };
         };
-        let shown = names_of(&self.purged, |image| image.shown_by_older);
-        if !shown.is_empty() {
-            notes += &format!(
-                "older programs go on showing {}, which others added or restored\n",
-                human::list_names(&shown, 5)
-            );
-        }
         if gone > 0 {
             let count = human::count(gone, "of them", "of them");
             notes +=

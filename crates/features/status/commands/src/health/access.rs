@@ -268,9 +268,7 @@ impl AccessReport {
                 "{by} may have removed {} from {album}, who still gets photos from this computer",
                 human::list_names(users, ALBUMS_NAMED)
             );
-            let advice = format!(
-                "a calotype before 0.1.3, on {by}'s computer, does not pass a removal on; \0/sync with {by} settles it; to send nothing until then, type \0/offline"
-            );
+            let advice = "this home was restored from a backup, which may lack that removal; \0/sync with a member settles it; to send nothing until then, type \0/offline".to_owned();
             add("warning", text, advice);
         }
 

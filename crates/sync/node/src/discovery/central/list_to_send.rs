@@ -12,7 +12,6 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
 use crdt::keys::Certificate;
 
-use crate::account::program_versions;
 use crate::run::{Node, Snapshot};
 
 /// The database's space of the albums in which this device has changed a role that the central has not heard of.
@@ -39,8 +38,8 @@ pub(crate) struct ListToSend {
     pub(super) announces: Option<u64>,
 }
 
-/// Members who still get photos from here although the central's list lacks them. Whoever signed it may have removed them, by an op
-/// that an older program has not passed on.
+/// Members who still get photos from here although the central's list lacks them. This device has signed that list, and may
+/// have removed them by an op that the backup lacks from which it was restored.
 #[derive(Debug, Clone)]
 pub struct Unlisted {
     pub signer: UserId,
@@ -63,12 +62,9 @@ impl Snapshot {
         })
     }
 
-    /// Whether this device has all ops that the signer of a list had.
+    /// Whether this device has all ops that the signer of a list had. Another device gives the central its ops with its list.
     fn knows_as_much_as(&self, signer: &Certificate, album: AlbumId) -> bool {
-        if Some(signer.device) == self.device() {
-            return !self.may_be_behind_own_past(album);
-        }
-        program_versions::passes_on_member_ops(self, &signer.device)
+        Some(signer.device) != self.device() || !self.may_be_behind_own_past(album)
     }
 
     pub fn unlisted_members(&self, album: &Album) -> Option<Unlisted> {

@@ -69,17 +69,13 @@ pub(super) async fn keep_result(
     }
 
     if AlgorithmCall::is_in(&recipe) {
-        if let Some(picture) = find_picture(node, id, source.hash, recipe.clone()).await? {
-            Box::pin(keep_picture(node, id, picture, new_name)).await?;
-            return Ok((FilterRemarks::default(), None));
-        }
-
-        // Earlier releases propose an algorithm without making its picture.
-        if lab.is_none() {
+        let Some(picture) = find_picture(node, id, source.hash, recipe.clone()).await? else {
             let message = format!("the picture of {} is not in the album", shorten(&recipe, RECIPE_COLUMNS));
-            let hint = "whoever proposed it may be able to keep it; or name a lab that offers it: \0/stage keep --lab URL";
+            let hint = "whoever proposed it may be able to keep it; or propose it again";
             return Err(Failure::new(Code::Usage, message, hint));
-        }
+        };
+        Box::pin(keep_picture(node, id, picture, new_name)).await?;
+        return Ok((FilterRemarks::default(), None));
     }
 
     // A job service makes no clips for an album, so a painted clip comes first.
