@@ -26,6 +26,10 @@ pub enum Cause {
     NoAccount { has_similar_name: bool },
     /// A server has shown a certificate that is not trusted.
     RefusedCertificate { fingerprint: String },
+    /// The decoder took too long for a file. That also happens on a computer that is very busy.
+    OutOfTime,
+    /// Another program's library marks a file as hidden or deleted, so leaving it out is its owner's wish.
+    HiddenInLibrary,
     /// An object store has the bucket in another region than the one that was asked.
     OtherRegion { region: String },
 }

@@ -11,7 +11,7 @@ use store::{BlobError, CommitError, OpenError};
 
 use crate::DecodeError;
 pub use crate::read_file::{read_failure, read_file, read_head, read_picture_file};
-use messages::{Code, Failure};
+use messages::{Cause, Code, Failure};
 
 /// The way out if a folder of the home, such as `blobs`, is a link to another disk. Files are stored by renaming them, which works
 /// only within one disk.
@@ -31,13 +31,19 @@ pub trait ExplainedError: Display {
         self.explain().1.into_owned()
     }
 
+    /// What code that reacts to this error has to know besides its code.
+    fn failure_cause(&self) -> Option<Cause> {
+        None
+    }
+
     fn failure(&self) -> Failure {
-        Failure::new(self.code(), self.to_string(), self.hint())
+        let cause = self.failure_cause().map(Box::new);
+        Failure { cause, ..Failure::new(self.code(), self.to_string(), self.hint()) }
     }
 
     /// The same failure, with the name of a file or picture before the message.
     fn failure_of(&self, what: impl Display) -> Failure {
-        Failure::new(self.code(), format!("{what}: {self}"), self.hint())
+        Failure { message: format!("{what}: {self}"), ..self.failure() }
     }
 }
 
@@ -57,6 +63,10 @@ impl ExplainedError for CodecError {
 }
 
 impl ExplainedError for DecodeError {
+    fn failure_cause(&self) -> Option<Cause> {
+        matches!(self, DecodeError::Time).then_some(Cause::OutOfTime)
+    }
+
     fn explain(&self) -> (Code, Cow<'static, str>) {
         let distrust = "save it again with a program that you trust it with, and add that";
         match self {

@@ -124,6 +124,11 @@ pub enum VersionError {
 }
 
 impl ExplainedError for VersionError {
+    fn failure_cause(&self) -> Option<messages::Cause> {
+        let VersionError::Decode(error) = self else { return None };
+        error.failure_cause()
+    }
+
     fn explain(&self) -> (Code, Cow<'static, str>) {
         match self {
             VersionError::Decode(error) => match error.explain() {

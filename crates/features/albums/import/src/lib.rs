@@ -32,7 +32,7 @@ use std::sync::Arc;
 use crdt::id::{AlbumId, BlobHash};
 use decoder::Series;
 use decoder::explain::ExplainedError as _;
-use messages::{Code, Failure};
+use messages::{Cause, Code, Failure};
 use node::images::film;
 use serde::{Deserialize, Serialize};
 
@@ -210,15 +210,18 @@ pub struct FailedFile {
     pub code: Code,
     pub message: String,
     pub hint: String,
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub cause: Option<Cause>,
 }
 
 /// The message does not name the file, as the path is shown beside it.
 pub fn failed_file(path: &Path, code: Code, message: String, hint: &str) -> FailedFile {
-    FailedFile { path: path.display().to_string(), code, message, hint: hint.into() }
+    FailedFile { path: path.display().to_string(), code, message, hint: hint.into(), cause: None }
 }
 
 fn file_failure(path: &Path, failure: Failure) -> FailedFile {
-    failed_file(path, failure.code, failure.message, &failure.hint)
+    let cause = failure.cause().cloned();
+    FailedFile { cause, ..failed_file(path, failure.code, failure.message, &failure.hint) }
 }
 
 fn hash_of(bytes: &[u8]) -> BlobHash {

@@ -6,7 +6,6 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 
 use crdt::id::BlobHash;
-use decoder::explain::ExplainedError as _;
 use messages::Code;
 use node::images::file_bytes::FileBytes;
 

@@ -21,7 +21,6 @@ use albums_commands::images::export_web::making::{Fetcher, LARGE_SIDE, SMALL_SID
 use albums_commands::images::finished::{AlbumWords, FileRecipient, Finishing};
 use albums_commands::images::purpose::ExportPurpose;
 use albums_commands::images::turning::turned;
-use albums_commands::images::watch_folder::has_run_out_of_time;
 use commands_core::common::transfers;
 use commands_core::prelude::*;
 
@@ -69,7 +68,7 @@ impl Maker {
                 }
                 Err(failure)
                     if matches!(failure.code, Code::Busy | Code::Internal | Code::DiskFull)
-                        || has_run_out_of_time(&failure.message) =>
+                        || failure.cause() == Some(&Cause::OutOfTime) =>
                 {
                     tracing::warn!("not published yet: {failure}");
                 }

@@ -9,7 +9,7 @@ use vault_sync::HasVaults as _;
 use vault_sync::Library;
 
 use crate::add_library::AddLibrary;
-use crate::remove_vault::{ONLY_THERE, OnlyCopies, RemoveVault};
+use crate::remove_vault::{OnlyCopies, RemoveVault, absent_text};
 use commands_core::common::covering;
 use commands_core::prelude::*;
 
@@ -104,8 +104,8 @@ pub(super) async fn remove_for_people(
             RemoveVault { name, all_albums: true, only_copies: Some(only_copies), ..RemoveVault::default() };
 
         match covering::ask(&person, request, progress_sender).await {
-            Ok(message) => names.push(match message.done.rsplit_once(ONLY_THERE) {
-                Some((_, originals)) => format!("{} (of whom it has{originals})", person.name),
+            Ok(removed) => names.push(match absent_text(removed.absent_originals) {
+                Some(absent) => format!("{} (of whom {absent})", person.name),
                 None => person.name,
             }),
             Err(failure) if failure.code == Code::NotFound => {}

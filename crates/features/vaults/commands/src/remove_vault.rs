@@ -11,9 +11,6 @@ use crate::add_vault::facts_of;
 use crate::for_household;
 use commands_core::prelude::*;
 
-/// In the reply this comes before the number of originals that only the vault may have.
-pub(super) const ONLY_THERE: &str = "; it has";
-
 /// Stop using a vault
 ///
 /// If you are a curator, all members stop using the vault. Otherwise, only this computer does. The vault's files are kept,
@@ -73,7 +70,7 @@ impl Command for RemoveVault {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
-    type Reply = DoneMessage;
+    type Reply = RemovedVault;
 
     fn agree(&mut self) {
         self.only_copies = Some(OnlyCopies::GiveUp);
@@ -117,7 +114,7 @@ impl Command for RemoveVault {
             }
         }
         if only_copies == Some(OnlyCopies::CheckOnly) {
-            return reply_done("it can be removed");
+            return Ok(RemovedVault { done: "it can be removed".to_owned(), absent_originals: 0 });
         }
         if delete && !is_confirmed {
             return Err(self.question().because("this deletes the vault's files"));
@@ -171,21 +168,34 @@ impl Command for RemoveVault {
         } else {
             "its files stay"
         };
-        let absent = match removals.iter().map(|removal| removal.absent_originals).sum() {
-            0 => String::new(),
-            count => {
-                format!(
-                    "{ONLY_THERE} {} that this computer does not have",
-                    human::count(count, "original", "originals")
-                )
-            }
-        };
+        let absent_originals = removals.iter().map(|removal| removal.absent_originals).sum();
+        let absent = absent_text(absent_originals).map(|text| format!("; {text}")).unwrap_or_default();
         let of_people = if people.is_empty() {
             String::new()
         } else {
             format!("; it has ended for {} too, and the files of their own albums stay", people.join(", "))
         };
-        reply_done(format!("{who} the vault {name}; {files}{absent}{of_people}{former}"))
+        let done = format!("{who} the vault {name}; {files}{absent}{of_people}{former}");
+        Ok(RemovedVault { done, absent_originals })
+    }
+}
+
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+pub struct RemovedVault {
+    /// What was done, as one sentence.
+    pub done: String,
+    /// How many originals the vault has that this computer lacks.
+    pub absent_originals: u64,
+}
+
+pub(crate) fn absent_text(originals: u64) -> Option<String> {
+    let count = human::count(originals, "original", "originals");
+    (originals > 0).then(|| format!("it has {count} that this computer does not have"))
+}
+
+impl Show for RemovedVault {
+    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        format!("{}\n", clean(&self.done)).into()
     }
 }
 

@@ -4,7 +4,6 @@
 
 use crate::HasVaults as _;
 use crdt::id::{AlbumId, VaultId};
-use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use serde::{Deserialize, Serialize};
 use vault_format::{LibraryMarker, Marker};

@@ -15,6 +15,7 @@ use tokio::io::{ReadHalf, WriteHalf};
 use tokio::sync::{mpsc, watch};
 use tokio::time::{Instant, sleep_until, timeout};
 use tokio_util::sync::CancellationToken;
+use tracing::Instrument as _;
 
 use super::farewell::{self, NO_LONGER_PERMITTED};
 use super::streams::{accept_streams, follow_gossip, serve_gossip};
@@ -27,6 +28,11 @@ use crate::{Event, limits};
 
 /// Runs a link until one of its parts ends. Then it says goodbye and reports the end.
 pub(crate) async fn run_link(shared: Arc<Shared>, established: EstablishedLink) {
+    let span = tracing::info_span!(parent: None, "link", peer = &established.link.remote.hex()[..8]);
+    run_parts(shared, established).instrument(span).await;
+}
+
+async fn run_parts(shared: Arc<Shared>, established: EstablishedLink) {
     let EstablishedLink { mut link, control, peer: accepted, route, dialled } = established;
     let AcceptedPeer { certificate, extra, topics_max, mut registration } = accepted;
     let peer = link.remote;

@@ -12,6 +12,8 @@ use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
 use serde::Deserialize;
+use terminal::shorten;
+use tracing::Instrument as _;
 
 use super::{consent, typed_extension};
 use crate::api::{AddImage, FindWatchedAlbum};
@@ -83,15 +85,14 @@ impl Requests for ReceivedRequest {
     }
 
     async fn carry_out(self, node: Handle, progress_sender: ProgressSender) -> Result<Reply> {
-        match self.0.get::<PageCommand>().cloned() {
-            // It makes an ordinary request, which takes the usual steps.
-            Some(page_command) => {
-                Box::pin(page_command.run_with(carry_out_for_page, &node, &progress_sender))
-                    .await
-                    .map(Reply::new)
-            }
-            None => carry_out(self.0, node, progress_sender).await,
-        }
+        let Some(page_command) = self.0.get::<PageCommand>().cloned() else {
+            return carry_out(self.0, node, progress_sender).await;
+        };
+
+        // It makes an ordinary request, which takes the usual steps.
+        let span = tracing::info_span!("page", name = shorten(&page_command.command, 40));
+        let answer = Box::pin(page_command.run_with(carry_out_for_page, &node, &progress_sender));
+        answer.instrument(span).await.map(Reply::new)
     }
 }
 
@@ -101,7 +102,7 @@ pub fn carry_out(
     node: Handle,
     progress_sender: ProgressSender,
 ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
-    Box::pin(async move { check_and_run(request, Sender::Door, &node, &progress_sender).await })
+    in_span(request, Sender::Door, node, progress_sender)
 }
 
 fn carry_out_for_page(
@@ -109,7 +110,18 @@ fn carry_out_for_page(
     node: Handle,
     progress_sender: ProgressSender,
 ) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
-    Box::pin(async move { check_and_run(request, Sender::Page, &node, &progress_sender).await })
+    in_span(request, Sender::Page, node, progress_sender)
+}
+
+/// Gives a request a span, so that the log says which command has written a line.
+fn in_span(
+    request: Request,
+    sender: Sender,
+    node: Handle,
+    progress_sender: ProgressSender,
+) -> Pin<Box<dyn Future<Output = Result<Reply>> + Send>> {
+    let span = tracing::info_span!("command", name = request.name());
+    Box::pin(async move { check_and_run(request, sender, &node, &progress_sender).await }.instrument(span))
 }
 
 #[derive(PartialEq)]

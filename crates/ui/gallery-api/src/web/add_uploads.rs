@@ -54,7 +54,7 @@ impl Command for AddUploads {
                 .await?;
         let mut failed = report.failed;
         let mut leave_out = |path, message, hint: &str| {
-            failed.push(FailedFile { path, code: Code::Denied, message, hint: hint.to_owned() });
+            failed.push(FailedFile { path, code: Code::Denied, message, hint: hint.to_owned(), cause: None });
         };
         for file in report.removed {
             let message = format!("{} removed it from the album", file.removed_by);

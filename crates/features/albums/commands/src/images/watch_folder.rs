@@ -7,7 +7,6 @@
 use std::ffi::OsString;
 
 use album_import::FailedFile;
-use decoder::DecodeError;
 
 use crate::images::add_image::{AddImage, AddedImages, FoundBy, read_exclusions};
 use crate::images::adding::entries_of;
@@ -201,14 +200,9 @@ async fn with_present_names(node: &Handle, album: AlbumId, added: &[ImageEntry])
 pub fn is_fault_of_file(failed: &FailedFile) -> bool {
     match failed.code {
         Code::NotAnImage | Code::Damaged | Code::Partial | Code::Usage => true,
-        Code::TooLarge => !has_run_out_of_time(&failed.message),
+        Code::TooLarge => failed.cause != Some(Cause::OutOfTime),
         _ => false,
     }
-}
-
-/// Whether a failure's message says that the decoder took too long. That also happens on a computer that is very busy.
-pub fn has_run_out_of_time(message: &str) -> bool {
-    message == DecodeError::Time.to_string()
 }
 
 /// Keeps the files that were added, or whose own fault it is that they were not.
@@ -254,24 +248,22 @@ pub(super) async fn has_watched_for(node: &Handle, album_id: Option<String>) -> 
 
 #[cfg(test)]
 mod tests {
+    use decoder::explain::ExplainedError as _;
+
     use super::*;
 
     #[test]
     fn a_file_is_done_only_if_it_was_added_or_is_at_fault() {
         let file = |path: &str| NewFile { path: path.into(), stamp: None };
-        let failed = |path: &str, code, message: &str| FailedFile {
-            path: path.into(),
-            code,
-            message: message.to_owned(),
-            hint: String::new(),
-        };
+        let failed = |path: &str, code| album_import::failed_file(path.as_ref(), code, String::new(), "");
+        let out_of_time = decoder::DecodeError::Time.failure_of("slow.jpg");
         let failed_files = [
-            failed("/cut.jpg", Code::Damaged, ""),
-            failed("/huge.jpg", Code::TooLarge, ""),
-            failed("/full.jpg", Code::DiskFull, ""),
-            failed("/unread.jpg", Code::Internal, ""),
-            failed("/away.jpg", Code::NotFound, ""),
-            failed("/slow.jpg", Code::TooLarge, &DecodeError::Time.to_string()),
+            failed("/cut.jpg", Code::Damaged),
+            failed("/huge.jpg", Code::TooLarge),
+            failed("/full.jpg", Code::DiskFull),
+            failed("/unread.jpg", Code::Internal),
+            failed("/away.jpg", Code::NotFound),
+            FailedFile { cause: out_of_time.cause().cloned(), ..failed("/slow.jpg", out_of_time.code) },
         ];
         let files =
             failed_files.iter().map(|failed| file(&failed.path)).chain([file("/added.jpg")]).collect();

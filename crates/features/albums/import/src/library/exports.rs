@@ -61,25 +61,21 @@ pub(crate) const NOT_OF_PHOTOS: &str = "not from Google Photos";
 
 impl Withheld {
     pub fn failure(&self) -> Failure {
-        let hint = "to share it all the same, copy the file alone to another folder";
+        let by_wish = |message: &str| {
+            let hint = "to share it all the same, copy the file alone to another folder";
+            Failure::new(Code::Denied, message, hint).caused_by(messages::Cause::HiddenInLibrary)
+        };
         match self {
-            Withheld::AtGoogle => Failure::new(Code::Denied, WITHHELD, hint),
-            Withheld::AtApple => Failure::new(Code::Denied, "hidden or deleted in iCloud", hint),
-            Withheld::NotOfPhotos => Failure::new(Code::Denied, NOT_OF_PHOTOS, hint),
-            Withheld::AtImmich => Failure::new(Code::Denied, "in Immich's trash", hint),
+            Withheld::AtGoogle => by_wish(WITHHELD),
+            Withheld::AtApple => by_wish("hidden or deleted in iCloud"),
+            Withheld::NotOfPhotos => by_wish(NOT_OF_PHOTOS),
+            Withheld::AtImmich => by_wish("in Immich's trash"),
             Withheld::Unknown(why) => Failure::new(
                 Code::Denied,
                 format!("it may be hidden in iCloud ({why})"),
                 "download that list again, or take it away to share all photos beside it",
             ),
         }
-    }
-
-    /// Whether a failure with this message follows the owner's wish, so that nothing went wrong.
-    pub fn is_wish(message: &str) -> bool {
-        [Withheld::AtGoogle, Withheld::AtApple, Withheld::NotOfPhotos, Withheld::AtImmich]
-            .iter()
-            .any(|it| it.failure().message == message)
     }
 
     /// What the name of a folder says of all files in it.

@@ -16,7 +16,7 @@ use super::intake::LEDGER;
 use crate::link::{Link, LinkFiles};
 use albums_commands::images::add_image::stated::Stated;
 use albums_commands::images::add_image::{AddImage, AddedImages, FoundBy};
-use albums_commands::images::watch_folder::{has_run_out_of_time, is_fault_of_file};
+use albums_commands::images::watch_folder::is_fault_of_file;
 use commands_core::arguments::note_texts::checked_words;
 use commands_core::entrances::secret_hash;
 use commands_core::entrances::shared_album::shared_album;
@@ -251,7 +251,7 @@ fn outcome_of(path: &str, report: &AddedImages, hashes: &BTreeMap<String, String
         return match failed.code {
             // A visitor can send a file that always takes too long. Only with this code do the tries get rarer, and end with the
             // file being set aside.
-            _ if has_run_out_of_time(&failed.message) => {
+            _ if failed.cause == Some(Cause::OutOfTime) => {
                 Err(Failure::new(Code::Internal, failed.message.clone(), failed.hint.clone()))
             }
             _ if !is_fault_of_file(failed) => {

@@ -164,6 +164,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let added = |n: usize, failed: usize| {
         let failure = FailedFile {
+            cause: None,
             path: "/home/alice/notes.txt".into(),
             code: Code::NotAnImage,
             message: "notes.txt is no image that calotype knows".into(),

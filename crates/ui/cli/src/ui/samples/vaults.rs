@@ -3,6 +3,7 @@
 use super::types::*;
 use super::{HASH, HOSTILE_TEXT};
 use vaults_commands::credentials::{CredentialList, SharedCredentials};
+use vaults_commands::remove_vault::RemovedVault;
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let time = || "2026-11-21T08:30:00Z".to_owned();
@@ -115,6 +116,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 ..VaultList::default()
             }),
         ),
+        ("vault removed", Reply::new(RemovedVault { done: HOSTILE_TEXT.into(), absent_originals: 2 })),
         ("invitation link", Reply::new(link)),
     ]
 }

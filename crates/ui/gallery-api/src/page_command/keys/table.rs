@@ -78,6 +78,7 @@ use succession_commands::successions::SuccessionNotes;
 use vaults_commands::add_library::AddedLibrary;
 use vaults_commands::add_vault::AddedVault;
 use vaults_commands::list_vaults::VaultList;
+use vaults_commands::remove_vault::RemovedVault;
 
 pub(super) const REPLIES: &[GivenKeys] = &[
     // Images.
@@ -209,6 +210,7 @@ pub(super) const REPLIES: &[GivenKeys] = &[
     reply::<AnswerList>("album senders change id").full_details("over_limit refused_answers"),
     reply::<VisitorView>("album description originals photos withheld problem"),
     // Vaults, and what this computer keeps.
+    reply::<RemovedVault>("done"),
     reply::<VaultList>("album vaults"),
     reply::<AddedVault>("album vault created shared own_credentials moved_from"),
     reply::<AddedLibrary>(
