@@ -8,7 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use super::format::{END_OF_LABEL, Label, OthersStars, Way, Withdrawal, source_tag};
 use super::view::quotable_words;
 use crate::album::{Album, FactId};
-use crate::author::{AuthorError, Draft, checked_text};
+use crate::author::{AuthorError, checked_text};
 use crate::fact::{Fact, Image, Role};
 use crate::graph::FactPosition;
 use crate::id::{BlobHash, UserId};

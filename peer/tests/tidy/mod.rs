@@ -6,6 +6,7 @@ mod deleting;
 mod effects;
 mod floors;
 mod groups;
+mod page_list;
 mod requests;
 mod ways_back;
 mod wording;

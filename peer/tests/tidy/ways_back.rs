@@ -16,9 +16,7 @@ fn read(path: &str) -> String {
 
 /// The commands that a page may give, and the routes that take more than `GET`.
 fn actions() -> BTreeSet<String> {
-    let list = read("crates/ui/gallery-api/src/page_command/list.rs");
-    let arms = list.lines().filter_map(|line| line.trim().strip_prefix('"')?.split_once("\" =>"));
-    let mut actions: BTreeSet<String> = arms.map(|(name, _)| name.to_owned()).collect();
+    let mut actions: BTreeSet<String> = cli::PAGE_RULES.names().into_iter().map(str::to_owned).collect();
 
     let server = root().join("crates/ui/gallery-server/src");
     let mut files = Vec::new();

@@ -8,7 +8,7 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | bottom: the core | `prelude`, `struct_fields`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `arrivals`, `edits`, `changes`, `control` |
+//! | bottom: the core | `prelude`, `struct_fields`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `arrivals`, `edits`, `changes`, `control`, `page` |
 //! | on the core | `common`, `outsiders`, `entrances`, `admission` |
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
@@ -27,6 +27,7 @@ pub mod control;
 pub mod edits;
 pub mod entrances;
 pub mod outsiders;
+pub mod page;
 pub mod prelude;
 pub mod printing;
 pub mod progress;

@@ -41,6 +41,7 @@ pub use crate::edits::{
     CommandId, PlannedWrite, album_here, edit_failure, stored_command, wait_until_stored,
 };
 pub use crate::edits::{edit_by, plan_edit, write_edit_by};
+pub use crate::page::{GivenKeys, PageInput, PageRule};
 pub use crate::printing::done::{DoneMessage, reply_done};
 pub use crate::printing::page::{Page, page_with_next};
 pub use crate::printing::widths::*;

@@ -56,7 +56,7 @@ pub use commands_core::arguments::check::new_user_name;
 pub use commands_core::arguments::context::{Context, OwnerProof, PasswordSource, RecoveryWordsSource};
 pub use commands_core::arguments::flags::{GlobalFlags, NodeFlags, ProcessFlags, Replication};
 pub use commands_core::command::{DoorTask, LinkWish, PasswordCommand, WatchedFolder};
-pub use registry::{CommonCommand, carry_out, node_features, read_request, requests, start};
+pub use registry::{CommonCommand, PAGE_RULES, carry_out, node_features, read_request, requests, start};
 pub use terminal::did_you_mean;
 
 /// Whether a text has an invitation link in it, which is a secret.

@@ -51,7 +51,7 @@ impl SentCommand {
         reporter: &Reporter,
     ) -> Result<PageAnswer> {
         let SentCommand { command, fields, images, agreed } = self;
-        if browser.is_away && !PageCommand::works_away(&command) {
+        if browser.is_away && !cli::PAGE_RULES.works_away(&command) {
             return Err(only_at_home());
         }
         let sender = browser.access();

@@ -258,9 +258,7 @@ fn faults_of_tv(tv: &Tv, hash: &str) -> Vec<String> {
 
 #[test]
 fn the_table_has_every_command_and_route() {
-    let list = include_str!("../../../../crates/ui/gallery-api/src/page_command/list.rs");
-    let commands =
-        list.lines().filter_map(|line| Some(line.trim().strip_prefix('"')?.split_once("\" =>")?.0));
+    let commands = cli::PAGE_RULES.names().into_iter();
     let routers = [
         include_str!("../../../../crates/ui/gallery-server/src/routes.rs"),
         include_str!("../../../../crates/ui/gallery-server/src/guests/routes.rs"),

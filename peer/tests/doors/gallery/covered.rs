@@ -279,8 +279,8 @@ fn the_tables_have_every_command_and_route_that_takes_a_photo() {
         |name: &&str| rows(TYPED).any(|(_, words)| words.starts_with(&Vec::from_iter(name.split(' '))));
     missing.extend(typed.into_iter().filter(|name| !is_typed(name)));
 
-    let list = include_str!("../../../../crates/ui/gallery-api/src/page_command/list.rs");
-    let arms = list.split("\n        \"").skip(1);
+    let rules = page_rules();
+    let arms = rules.iter().map(String::as_str);
     let readers = ["images(", "one_image(", "select(", "files(", "stacks", "if_chosen(", "chosen_photos("];
     // The arms of `change.rs` read their images there.
     let is_change = |arm: &str| arm.contains("change::") && !arm.contains("change::add");
@@ -534,4 +534,17 @@ fn cuts_are_compared_by_where_they_lie_in_the_original() {
         let answer = browser.command_in("", "filter", json!({"recipe": next, "show": true}), Some(&photo));
         assert_eq!(answer["uncovered"][0]["hides"], lost, "{edit}, then {next}");
     }
+}
+
+/// The source of each rule by which a page may give a command, from its name on.
+fn page_rules() -> Vec<String> {
+    let pattern = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/**/src/**/*.rs");
+
+    let mut rules = Vec::new();
+    for file in glob::glob(pattern).unwrap() {
+        let code = std::fs::read_to_string(file.unwrap()).unwrap();
+        let declarations = code.split("PageRule::").skip(1).filter_map(|rest| rest.split("];\n").next());
+        rules.extend(declarations.filter_map(|rule| Some(rule.split_once('"')?.1.to_owned())));
+    }
+    rules
 }

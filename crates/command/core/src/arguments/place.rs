@@ -2,6 +2,7 @@
 
 use std::io::Read as _;
 
+use remote::Fingerprint;
 use remote::{Address, Credentials, Place};
 
 use crate::prelude::*;
@@ -58,4 +59,19 @@ impl PlaceFlags {
         };
         Ok(Place { address, credentials, is_chosen: true })
     }
+}
+
+/// Has a place trust the certificate whose fingerprint a person has given.
+pub fn confirm(place: &mut Place, typed: &str) -> Result<()> {
+    if !place.address.server_key().is_some_and(|server| server.starts_with("https:")) {
+        let why = "only a server with https:// has a certificate";
+        return Err(Failure::new(Code::Usage, why, "check the address, or leave out --fingerprint"));
+    }
+
+    let fingerprint = Fingerprint::parse(typed).ok_or_else(|| {
+        let hint = "copy all 64 digits, with or without the colons";
+        Failure::new(Code::Usage, "that is no SHA-256 fingerprint", hint)
+    })?;
+    place.credentials = place.credentials.with_certificate(Some(fingerprint));
+    Ok(())
 }

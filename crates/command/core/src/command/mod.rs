@@ -23,6 +23,7 @@ mod warnings;
 use std::fmt::Debug;
 use std::path::PathBuf;
 
+use crate::page::PageRule;
 use messages::{Failure, Secret};
 use node::ProgressSender;
 use node::loading::OneAlbum;
@@ -71,6 +72,9 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
 
     /// What it can show to people who have not seen that so far. It has no default either.
     const REVEALS: Reveals<Self>;
+
+    /// The ways in which the gallery's page may give it. By default no page can.
+    const FROM_PAGE: &[PageRule] = &[];
 
     /// A struct that implements [`Show`]. A command with several forms of reply gets an enum from `reply_forms!`.
     type Reply: ReplyType;

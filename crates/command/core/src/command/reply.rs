@@ -4,6 +4,7 @@ use std::any::{Any, type_name};
 use std::fmt::Debug;
 use std::sync::Arc;
 
+use crate::page::GivenKeys;
 use messages::{Attachment, Failure};
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -20,6 +21,11 @@ use crate::printing::page::Page;
 pub trait Show {
     /// The reply as text, for a screen with this many columns; `None`: lines may have any width.
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page;
+
+    /// The keys that a browser gets. By default it gets no reply of this type.
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        None
+    }
 
     /// Whole lines that few people need. They follow the page if `-v` is given.
     fn details(&self) -> Option<String> {

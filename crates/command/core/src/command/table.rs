@@ -4,9 +4,10 @@
 
 use std::fmt::Debug;
 
-use super::{Command, DoorTask, Form, ReplyType, Request, Result};
+use super::{Access, Command, DoorTask, Form, ReplyType, Request, Result};
 use crate::arguments::context::Context;
 use crate::arguments::slots::Signature;
+use crate::page::PageRule;
 
 /// A command that people type. clap fills the struct, whose doc comments are the command's help.
 pub trait Typed: clap::Args + Debug + Send + 'static {
@@ -112,6 +113,8 @@ pub struct RequestEntry {
     /// Reads the request's fields, which are a JSON object.
     pub read: fn(&[u8]) -> serde_json::Result<Request>,
     pub reply_forms: fn() -> Vec<Form>,
+    pub access: Access,
+    pub from_page: &'static [PageRule],
 }
 
 /// All that a feature adds to the program. The crate `cli` has the list of these.
@@ -152,7 +155,13 @@ impl Entry {
 
     /// A request that clap does not fill: a typed command leads to it, or a program sends it by itself.
     pub const fn request<C: Command>() -> Self {
-        let request = RequestEntry { name: C::NAME, read: read_request::<C>, reply_forms: C::Reply::forms };
+        let request = RequestEntry {
+            name: C::NAME,
+            read: read_request::<C>,
+            reply_forms: C::Reply::forms,
+            access: C::ACCESS,
+            from_page: C::FROM_PAGE,
+        };
 
         Entry { typed: None, request: Some(request) }
     }

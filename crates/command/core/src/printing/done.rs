@@ -14,6 +14,10 @@ pub fn reply_done(text: impl Into<String>) -> Result<DoneMessage> {
 }
 
 impl Show for DoneMessage {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("done"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!("{}\n", clean(&self.done)).into()
     }

@@ -242,6 +242,13 @@ fn copying_page(report: &BackupReport) -> Page {
 }
 
 impl Show for MadeBackup {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "dir copied copied_bytes already kept lacking damaged has_settings has_central private stopped \
+         household",
+        ))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut page = copying_page(&self.report);
 

@@ -246,6 +246,13 @@ fn filling_page(report: &RestoreReport) -> Page {
 }
 
 impl Show for RestoredBackup {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "home user made albums files damaged lacking central other_central settings unused_settings \
+         stopped household",
+        ))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let RestoredBackup { report, recipients, settings_left_out, protections, merged } = self;
         let mut page = match merged {

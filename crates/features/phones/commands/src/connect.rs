@@ -204,6 +204,19 @@ impl Command for Connect {
         ConnectionKind::Folder => None,
     });
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("connect", |page| {
+        Ok(Connect {
+            kind: page.required("kind")?,
+            album: page.get("into")?,
+            label: page.get("label")?,
+            see: page.get("see")?,
+            by_address: false,
+            no_lan: false,
+            renew: page.get("renew")?,
+        }
+        .into())
+    })];
+
     type Reply = NewConnection;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -324,6 +337,12 @@ impl Command for Connect {
 }
 
 impl Show for NewConnection {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "id url lasting_url dav user password code fingerprint connection is_renewed strips_places",
+        ))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let mut notes = format!("it {}\n", self.connection.rights_text());
         if self.is_renewed {

@@ -307,6 +307,10 @@ impl Command for Connections {
         Reveals::Album(|request| request.agree.clone().map(SharedAlbum::OfConnection));
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("connections", |page| {
+        Ok(Connections { end: page.get("end")?, agree: page.get("agree")? }.into())
+    })];
+
     type Reply = ConnectionList;
 
     fn only_looks(&self) -> bool {
@@ -373,6 +377,10 @@ impl Command for Connections {
 }
 
 impl Show for ConnectionList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("connections watched_folders ended fed_album further"))
+    }
+
     fn names_commands(&self) -> bool {
         true
     }

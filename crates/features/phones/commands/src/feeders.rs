@@ -178,6 +178,9 @@ impl Command for Feeders {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::at_home("feeders", |page| Ok(Feeders { album: page.album()?, link: None }.into()))];
+
     type Reply = ConnectionList;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

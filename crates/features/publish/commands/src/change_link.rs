@@ -7,6 +7,7 @@
 
 use std::sync::Arc;
 
+use crate::page_input;
 use publish_format::{Keys, ROOT, Space as _};
 use rand::rngs::OsRng;
 use tokio::sync::Mutex;
@@ -194,6 +195,26 @@ impl Command for ChangeLink {
         let chooses_photos_again = request.all_photos || request.select != SelectFlags::default();
         (chooses_photos_again && !request.dry_run).then(|| SharedAlbum::OfLink(request.id.clone()))
     });
+
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("change-link", |page| {
+        Ok(ChangeLink {
+            id: page.get("id")?,
+            all_photos: page.get("all_photos")?,
+            select: page_input::link_selection(page)?,
+            password: page.get("password")?,
+            no_password: page.get("no_password")?,
+            originals: page.get("originals")?,
+            names: page.get("names")?,
+            seconds: page.get("seconds")?,
+            forever: page.get("forever")?,
+            label: page.get("label")?,
+            answers: page_input::answer_wish(page)?,
+            dry_run: page.get("dry_run")?,
+            waits: false,
+        }
+        .into())
+    })
+    .with_details()];
 
     type Reply = ChangedLink;
 
@@ -457,6 +478,10 @@ impl ChangedLink {
 }
 
 impl Show for ChangedLink {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("link is_dry_run gained lost widened replaces is_former_open"))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         if self.is_dry_run {
             let notes = "nothing was changed\n".to_owned();

@@ -18,6 +18,7 @@ mod link;
 pub mod list_published;
 mod making;
 pub mod moving;
+mod page_input;
 mod probe;
 pub mod publish;
 pub mod restored;

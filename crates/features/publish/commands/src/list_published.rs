@@ -170,6 +170,18 @@ impl Command for Publications {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("published", |page| {
+        Ok(Publications {
+            album: page.album()?,
+            update: page.get("update")?,
+            resend: None,
+            end: page.get("end")?,
+            forget: page.get("forget")?,
+        }
+        .into())
+    })
+    .with_details()];
+
     type Reply = PublishedList;
 
     fn only_looks(&self) -> bool {
@@ -406,6 +418,13 @@ impl PublishedLink {
 }
 
 impl Show for PublishedLink {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "id url album album_id label place has_password originals names is_selection selection chosen \
+         cautions made until state images bytes files lacking left_out error problem answers",
+        ))
+    }
+
     /// In a pipe the address is alone on stdout, so that it can be passed on to another program.
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let code = terminal::qr::qr(&self.url, paint, columns).unwrap_or_default();
@@ -428,6 +447,13 @@ impl Show for PublishedLink {
 }
 
 impl Show for PublishedList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("links elsewhere ended given_up left_behind cautions")
+                .full_details("over_limit refused_answers"),
+        )
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let (id, mut notes) = (|id: &str| shorten(id, USER_NAME_COLUMNS), String::new());
         let mut out: String = self

@@ -2,6 +2,7 @@
 //!
 //! Effects of `publish`: adds a place, adds a right.
 
+use crate::page_input;
 use publish_format::{Contents, Heading, Keys, Ledger, Site};
 use rand::rngs::OsRng;
 use remote::Place;
@@ -138,6 +139,24 @@ impl Command for Publish {
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
     changes_album!();
+
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("publish", |page| {
+        Ok(Publish {
+            album: page.album()?,
+            place: page.has("place").then(|| page.vault_place()).transpose()?.map(Box::new),
+            chosen: page.if_chosen(PageInput::chosen_photos)?,
+            url: page.get::<Option<String>>("url")?.filter(|url| !url.is_empty()),
+            password: page.get("password")?,
+            originals: page.get("originals")?,
+            names: page.get("names")?,
+            seconds: page.get("seconds")?,
+            label: page.get("label")?,
+            select: page_input::link_selection(page)?,
+            answers: page_input::answer_wish(page)?,
+            waits: false,
+        }
+        .into())
+    })];
 
     type Reply = PublishedLink;
 

@@ -69,6 +69,10 @@ impl Command for ViewLink {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("view-link", |page| {
+        Ok(ViewLink { album: page.album()?, id: page.get("id")? }.into())
+    })];
+
     type Reply = VisitorView;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -138,6 +142,10 @@ impl VisitorPhoto {
 }
 
 impl Show for VisitorView {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album description originals photos withheld problem"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let count = human::count(self.photos.len() as u64, "image", "images");
         let originals = if self.originals { "with their originals" } else { "without their originals" };

@@ -2,6 +2,7 @@
 //!
 //! Effects of `web-space`: adds a place.
 
+use crate::page_input;
 use remote::Place;
 use remote::{Credentials, Deletion};
 
@@ -123,6 +124,33 @@ impl Command for ManageWebSpace {
     const NAME: &str = "manage-web-space";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+
+    const FROM_PAGE: &[PageRule] = &[
+        PageRule::at_home("web-space", |page| {
+            let deed = if page.get("forget")? {
+                WebSpaceDeed::Forget
+            } else if page.has("answer_key") {
+                WebSpaceDeed::RememberAnswerKey(page_input::answer_key(page)?)
+            } else if page.has("place") {
+                WebSpaceDeed::Remember(page_input::destination(page)?)
+            } else {
+                WebSpaceDeed::Show { album: page.album()?, chosen: page.if_chosen(PageInput::chosen_photos)? }
+            };
+            Ok(ManageWebSpace { deed, sending_test: page_input::sending_test(page)? }.into())
+        })
+        .with_details(),
+        PageRule::at_home("test-place", |page| {
+            let deed = if page.has("url") {
+                WebSpaceDeed::Test(Some(page_input::destination(page)?))
+            } else if page.has("place") {
+                WebSpaceDeed::TestStorage(Box::new(page.confirmed_place()?))
+            } else {
+                WebSpaceDeed::Test(None)
+            };
+            Ok(ManageWebSpace { deed, sending_test: page_input::sending_test(page)? }.into())
+        })
+        .with_details(),
+    ];
 
     type Reply = WebSpaceReport;
 
@@ -259,6 +287,13 @@ pub struct SendingResult {
 }
 
 impl Show for WebSpaceReport {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("place url files bytes tested problem cautions has_answer_key")
+                .full_details("sending"),
+        )
+    }
+
     fn warning(&self) -> Option<String> {
         let mut lines = Caution::lines(&self.cautions);
         if let Some(Failure { message, hint, .. }) = &self.problem {

@@ -104,6 +104,10 @@ impl Command for QuitAlbum {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("quit-album", |page| {
+        Ok(QuitAlbum { album: page.album()?, consent: page.get("consent")? }.into())
+    })];
+
     type Reply = QuitReport;
 
     fn agree(&mut self) {
@@ -354,6 +358,12 @@ fn only_in_vaults_note(names: &[String]) -> String {
 }
 
 impl Show for QuitQuestion {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_question(
+            "album album_id here deleted bytes last_copies unconfirmed own_originals unsent only_in_vaults",
+        ))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (album, bytes) = (clean(&self.album), human::bytes(self.bytes));
         let offer = self.only_here.offer(&self.album);
@@ -405,6 +415,12 @@ impl Show for QuitQuestion {
 }
 
 impl Show for QuitReport {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "album album_id bytes last_copies set_aside unsent only_in_vaults pending still_member",
+        ))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut notes = String::new();
         if !self.last_copies.is_empty() {

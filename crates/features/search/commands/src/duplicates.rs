@@ -87,6 +87,11 @@ impl Command for Duplicates {
 
     selects_by!(select);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("duplicates", |page| {
+        let select = SelectFlags { limit: page.limit(50)?, twins: true, ..SelectFlags::default() };
+        Ok(Duplicates { album: page.album()?, select, ..Duplicates::default() }.into())
+    })];
+
     type Reply = DuplicateGroups;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -211,6 +216,10 @@ impl GroupChoice {
 }
 
 impl Show for DuplicateGroups {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album groups images total offset in_album spare_bytes compared undecided"))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let next = match self.images.iter().any(|image| !image.albums.is_empty()) {
             true => {

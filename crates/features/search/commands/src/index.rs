@@ -135,6 +135,16 @@ impl Command for Index {
     const IS_AWAITED_AFTER_STOP: bool = true;
     const MAY_MAKE_HOME: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[
+        PageRule::at_home("index", |page| {
+            Ok(Index { album: page.album()?, download: page.get("download")?, ..Index::default() }.into())
+        }),
+        PageRule::at_home("index-faces", |page| {
+            let (download, off) = (page.get("download")?, page.get("off")?);
+            Ok(Index { album: page.album()?, download, faces: true, off, ..Index::default() }.into())
+        }),
+    ];
+
     type Reply = IndexReply;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -255,6 +265,10 @@ fn remove_folder(folder: &Path) -> Result<u64> {
 }
 
 impl Show for IndexQuestion {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_question("bytes source folder"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!(
             "To see what is in pictures, calotype needs a model: {} from {}.\n\
@@ -285,6 +299,10 @@ impl IndexedAlbum {
 }
 
 impl Show for IndexReport {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("model has_model downloaded_bytes freed_bytes albums stopped"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut out = match self.downloaded_bytes {
             0 => String::new(),

@@ -162,6 +162,10 @@ impl Command for DeleteSetAside {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("delete-set-aside", |page| {
+        Ok(DeleteSetAside { folder: Some(page.get("folder")?), is_confirmed: true }.into())
+    })];
+
     type Reply = DeletedSetAside;
 
     fn agree(&mut self) {
@@ -179,6 +183,10 @@ impl Command for DeleteSetAside {
 }
 
 impl Show for DeletedSetAside {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("deleted bytes"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         match self.deleted.len() as u64 {
             0 => "nothing is set aside\n".to_owned(),

@@ -153,6 +153,17 @@ impl Command for FreeSpace {
     deletes_by_names_in!(names);
     selects_by!(select);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("free-space", |page| {
+        Ok(FreeSpace {
+            all_albums: false,
+            album: page.album()?,
+            names: Vec::new(),
+            select: page.if_chosen(PageInput::select)?.unwrap_or_default(),
+            own_originals: OwnOriginals::Keep,
+        }
+        .into())
+    })];
+
     type Reply = FreedSpace;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -245,6 +256,10 @@ impl Command for FreeSpace {
 }
 
 impl Show for FreedSpace {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album freed bytes kept pinned needed only_on_this_computer"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (album, originals) =
             (clean(&self.album), human::count(self.freed.len() as u64, "original", "originals"));

@@ -139,6 +139,21 @@ impl Command for Holders {
 
     selects_by!(select);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("holders", |page| {
+        let mut flags = page.within("select")?;
+        let (copies, limit, offset) = (flags.get("copies")?, flags.limit(200)?, flags.get("offset")?);
+        flags.finish()?;
+        let by_computer = Option::is_some(&copies);
+        let chosen = page.if_chosen(PageInput::select)?.unwrap_or_default();
+        Ok(Holders {
+            album: page.album()?,
+            names: Vec::new(),
+            select: SelectFlags { copies, limit, offset, twins: true, by_computer, ..chosen },
+        }
+        .into())
+    })
+    .with_details()];
+
     type Reply = HolderList;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -231,6 +246,14 @@ impl Command for Holders {
 }
 
 impl Show for HolderList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album images total offset in_album")
+                .visitor_details("verdicts gone_on counts_further_copies")
+                .full_details("recoverable"),
+        )
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         // The reply is about one album.
         let gone_on = self.gone_on.first();

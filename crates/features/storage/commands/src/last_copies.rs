@@ -191,6 +191,14 @@ impl Command for LastCopies {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("last-copies", |page| {
+        let of = match page.get("device")? {
+            Some(device) => CutOff::Device(device),
+            None => CutOff::Member { album: page.album()?, user: page.get("user")? },
+        };
+        Ok(LastCopies { of, fetch: page.get("fetch")? }.into())
+    })];
+
     type Reply = LastCopyList;
 
     fn access(&self) -> Access {
@@ -298,6 +306,10 @@ pub fn last_copies_warning(holder: &str, names: &[String], way_back: &str) -> Op
 }
 
 impl Show for LastCopyList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("holder last_copies in_trash within_reach bytes unread_vaults"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut out = unread_vaults_warning(&self.unread_vaults, &self.holder).unwrap_or_default();
         if out.is_empty() || !self.last_copies.is_empty() {

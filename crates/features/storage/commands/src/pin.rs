@@ -56,6 +56,10 @@ impl Command for Pin {
     selects_by!(which.select, harmless);
     completes_names_in!(which.names);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("pin", |page| {
+        Ok(Pin { album: page.album()?, which: page.files()?, pinned: page.get_or("pinned", true)? }.into())
+    })];
+
     type Reply = PinnedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -84,6 +88,10 @@ impl Command for Pin {
 }
 
 impl Show for PinnedImages {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album pinned names missing_bytes"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let done = if self.pinned { "pinned" } else { "unpinned" };
         let line = format!("{done} {} in {}", human::list_names(&self.names, 5), clean(&self.album));

@@ -204,6 +204,15 @@ impl Command for Storage {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("storage", |page| {
+        let set = page.get::<Option<StorageChange>>("set")?.map(StorageChange::checked).transpose()?;
+        Ok(Storage {
+            album: if matches!(set, Some(StorageChange::Keep(_))) { page.album()? } else { None },
+            set,
+        }
+        .into())
+    })];
+
     type Reply = StorageUse;
 
     fn access(&self) -> Access {
@@ -346,6 +355,10 @@ pub fn unlisted_text(count: u64) -> String {
 }
 
 impl Show for StorageUse {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("bytes limit copies other_bytes disk_room albums set_aside"))
+    }
+
     fn names_commands(&self) -> bool {
         true
     }

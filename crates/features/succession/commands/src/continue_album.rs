@@ -84,6 +84,12 @@ impl Command for ContinueAlbum {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("continue-album", |page| {
+        let album = if page.get::<bool>("all_handed_over")? { None } else { page.album()? };
+        let all_albums = page.get::<bool>("all_albums")? || album.is_none();
+        Ok(ContinueAlbum { album, without: page.get("without")?, all_albums }.into())
+    })];
+
     type Reply = ContinuedAlbums;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -429,6 +435,10 @@ impl ContinuedAlbum {
 }
 
 impl Show for ContinuedAlbums {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("albums failed"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut notes = crate::failure_lines(&self.failed);
         if self.albums.iter().any(|album| album.created && album.handed_over) {

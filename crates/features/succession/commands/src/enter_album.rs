@@ -92,6 +92,10 @@ impl Command for EnterAlbum {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("enter-album", |page| {
+        Ok(EnterAlbum::new(page.album()?.unwrap_or_default()).into())
+    })];
+
     type Reply = EnterReply;
 
     fn agree(&mut self) {

@@ -90,6 +90,11 @@ impl Command for FollowAlbums {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("follow-albums", |page| {
+        Ok(FollowAlbums { albums: page.get("albums")?, all_albums: false, consent: page.get("consent")? }
+            .into())
+    })];
+
     type Reply = FollowReply;
 
     fn agree(&mut self) {
@@ -304,6 +309,10 @@ pub(super) fn explain(unfit: Unfit) -> Failure {
 }
 
 impl Show for FollowQuestion {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_question("albums failed"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut out: String = self.albums.iter().map(FollowedAlbum::lines).collect();
         out += "If you follow, your other computers, phones, links and vaults go along, and so does what you have added.\n";
@@ -312,6 +321,10 @@ impl Show for FollowQuestion {
 }
 
 impl Show for FollowedAlbums {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("albums failed"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut out = match self.albums.len() as u64 {
             0 => "there is no further album to follow\n".to_owned(),

@@ -90,6 +90,16 @@ impl Command for HandOver {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("hand-over", |page| {
+        Ok(HandOver {
+            album: page.album()?,
+            user: page.get("user")?,
+            all_albums: page.get("all_albums")?,
+            password: page.get("password")?,
+        }
+        .into())
+    })];
+
     type Reply = HandedOver;
 
     fn set_password(&mut self, password: Secret) {
@@ -106,6 +116,10 @@ impl Command for HandOver {
 }
 
 impl Show for HandedOver {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("heir albums skipped taken_back"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (heir, albums) = (clean(&self.heir), human::list_names(&self.albums, 8));
         if self.taken_back {

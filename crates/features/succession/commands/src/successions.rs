@@ -54,6 +54,10 @@ fn owners_heard(node: &Snapshot) -> BTreeMap<String, String> {
 }
 
 impl Show for SuccessionNotes {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("notes followed splits owners_heard"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         Page { notes: self.notes.iter().map(SuccessionNote::line).collect(), ..Page::default() }
     }

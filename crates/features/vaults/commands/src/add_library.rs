@@ -69,6 +69,17 @@ impl Command for AddLibrary {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("add-library", |page| {
+        Ok(AddLibrary {
+            place: page.confirmed_place()?,
+            fingerprint: None,
+            name: page.get("name")?,
+            previews_only: page.get("previews_only")?,
+            password: page.get("password")?,
+        }
+        .into())
+    })];
+
     type Reply = AddedLibrary;
 
     fn access(&self) -> Access {
@@ -323,6 +334,13 @@ async fn albums_sharing(node: &Handle, library: &Library, login: Credentials) ->
 }
 
 impl Show for AddedLibrary {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "name kind place created previews_only albums bytes new_secret albums_with_old_secret moved_from \
+         closed household",
+        ))
+    }
+
     fn warning(&self) -> Option<String> {
         closed_note(self.closed)
     }

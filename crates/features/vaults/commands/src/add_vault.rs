@@ -203,6 +203,20 @@ impl Command for AddVault {
 
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("add-vault", |page| {
+        Ok(AddVault {
+            album: page.album()?,
+            place: page.confirmed_place()?,
+            fingerprint: None,
+            name: page.get("name")?,
+            previews_only: page.get("previews_only")?,
+            with_originals: page.get("with_originals")?,
+            share: page.power_over_vault("share")?,
+            password: page.get("password")?,
+        }
+        .into())
+    })];
+
     type Reply = AddedVault;
 
     fn access(&self) -> Access {
@@ -330,6 +344,10 @@ pub(super) fn facts_of(album: &Album, id: crdt::id::VaultId) -> Vec<crdt::FactId
 }
 
 impl Show for AddedVault {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album vault created shared own_credentials moved_from"))
+    }
+
     fn warning(&self) -> Option<String> {
         closed_note(self.vault.closed)
     }

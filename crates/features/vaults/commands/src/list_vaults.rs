@@ -79,6 +79,17 @@ impl Command for Vaults {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("vaults", |page| {
+        Ok(Vaults {
+            album: page.album()?,
+            all_albums: page.get("all_albums")?,
+            check: page.get("check")?,
+            tidy: page.get("tidy")?,
+            cached: page.get("cached")?,
+        }
+        .into())
+    })];
+
     type Reply = VaultList;
 
     fn access(&self) -> Access {
@@ -342,6 +353,10 @@ impl VaultList {
 }
 
 impl Show for VaultList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album vaults"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let mut page = self.page_of_vaults(paint);
 

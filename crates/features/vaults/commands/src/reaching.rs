@@ -3,8 +3,9 @@
 //! The certificate that a person confirms becomes a part of the place's credentials, so it counts for that vault alone. The node
 //! refuses an unknown certificate with a question. After a yes the request comes again, with the certificate's fingerprint.
 
+use commands_core::arguments::place::confirm;
+use remote::Address;
 use remote::Place;
-use remote::{Address, Fingerprint};
 use vault_sync::HasVaults as _;
 
 use commands_core::prelude::*;
@@ -32,21 +33,6 @@ pub trait NamesPlace: Command {
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> impl Future<Output = Result<Self::Reply>> + Send;
-}
-
-/// Has a place trust the certificate whose fingerprint a person has given.
-pub fn confirm(place: &mut Place, typed: &str) -> Result<()> {
-    if !place.address.server_key().is_some_and(|server| server.starts_with("https:")) {
-        let why = "only a server with https:// has a certificate";
-        return Err(Failure::new(Code::Usage, why, "check the address, or leave out --fingerprint"));
-    }
-
-    let fingerprint = Fingerprint::parse(typed).ok_or_else(|| {
-        let hint = "copy all 64 digits, with or without the colons";
-        Failure::new(Code::Usage, "that is no SHA-256 fingerprint", hint)
-    })?;
-    place.credentials = place.credentials.with_certificate(Some(fingerprint));
-    Ok(())
 }
 
 /// Runs a request, and once more if the object store names another region.

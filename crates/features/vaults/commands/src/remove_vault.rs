@@ -70,6 +70,18 @@ impl Command for RemoveVault {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("remove-vault", |page| {
+        Ok(RemoveVault {
+            album: page.album()?,
+            name: page.get("name")?,
+            delete: page.power_over_vault("delete")?,
+            all_albums: page.power_over_vault("all_albums")?,
+            only_copies: page.power_over_vault("anyway")?.then_some(OnlyCopies::GiveUp),
+            is_confirmed: true,
+        }
+        .into())
+    })];
+
     type Reply = RemovedVault;
 
     fn agree(&mut self) {
@@ -194,6 +206,10 @@ pub(crate) fn absent_text(originals: u64) -> Option<String> {
 }
 
 impl Show for RemovedVault {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("done"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!("{}\n", clean(&self.done)).into()
     }

@@ -18,6 +18,10 @@ impl Command for TrustVault {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("trust-vault", |page| {
+        Ok(TrustVault { album: page.album()?, name: page.get("name")?, trusted: page.get("trusted")? }.into())
+    })];
+
     type Reply = DoneMessage;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -21,7 +21,7 @@ use commands_core::arguments::context::Context;
 use commands_core::command::{
     DoorTask, Entry, FeatureEntry, Request, RequestEntry, Result, SentRequest, TypedEntry, Words,
 };
-use gallery_api::page_command::InAllAlbums;
+use gallery_api::page_command::{InAllAlbums, PageRules};
 
 /// A new feature needs one line here. Within a group, the help lists the commands in this order, and the node starts the tasks in it.
 /// So `backup` notices a restored home before `publish` touches any of its links.
@@ -72,6 +72,9 @@ pub(crate) fn typed_command(name: &str) -> Option<&'static TypedEntry> {
 pub fn requests() -> impl Iterator<Item = &'static RequestEntry> {
     entries().filter_map(|entry| entry.request.as_ref())
 }
+
+/// The commands that the gallery's page may give.
+pub const PAGE_RULES: PageRules = PageRules(|| requests().flat_map(|entry| entry.from_page).collect());
 
 /// Errors: `internal` if the table has no such request, or its fields do not fit.
 pub fn read_request(sent: &SentRequest) -> Result<Request> {

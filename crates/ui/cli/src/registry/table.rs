@@ -5,7 +5,7 @@ use commands_core::command::{Entry, FeatureEntry, Group};
 use commands_core::control::{FollowMessages, Watch};
 
 pub(crate) static FEATURE: FeatureEntry = FeatureEntry {
-    in_node: &[],
+    in_node: &[|_, _| std::sync::Arc::new(super::PAGE_RULES)],
     commands: &[
         Entry::typed::<watch::Arguments>("watch", Group::Sharing),
         Entry::request::<Watch>(),

@@ -3,7 +3,8 @@
 use serde_json::{Map, Value, json};
 
 use super::ChangedPhotos;
-use super::keys::{Detail, keys_for_browser};
+use super::Detail;
+use super::keys::keys_for_browser;
 use commands_core::changes::effects::{Effect, LogEntry, effects_text, inherited_text};
 use commands_core::command::Agreed;
 use commands_core::prelude::*;

@@ -4,16 +4,16 @@
 use crdt::ImageView;
 
 use super::Runner;
-use super::input::Input;
-use super::rule::Work;
 use super::uncovering::by_editor;
+use crate::page_command::work::Work;
 use crate::web::change_report::{ChangeReport, FailedImage};
-use crate::web::page_entries::{entries_with_hashes, removed_entries};
 use albums_commands::images::rate_image::{RateImage, Stars};
 use albums_commands::images::remove_image::RemoveImage;
 use commands_core::arguments::recipe_words::open_form;
 use commands_core::outsiders::cuts::has_hide;
 use commands_core::outsiders::uncovering::require_consent;
+use commands_core::page::entries::{entries_with_hashes, removed_entries};
+use commands_core::page::input::PageInput;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::page_image::PageImage;
@@ -103,13 +103,13 @@ pub(super) fn rate(album: &Album, images: Vec<PageImage>, stars: Option<u8>) -> 
     Ok(chosen.change_by(|album, which| RateImage { album, which, stars: Stars(stars) }))
 }
 
-pub(super) fn remove(page: &mut Input<'_>) -> Result<Work> {
+pub(super) fn remove(page: &mut PageInput<'_>) -> Result<Work> {
     let (images, stacks) = (page.images()?, page.get("stacks")?);
     let chosen = Chosen::in_album(page.album_itself()?, images)?;
     Ok(chosen.change_by(|album, which| RemoveImage { album, which: which.with_stacks(stacks) }))
 }
 
-pub(super) fn restore(page: &mut Input<'_>) -> Result<Work> {
+pub(super) fn restore(page: &mut PageInput<'_>) -> Result<Work> {
     let (images, stacks) = (page.images()?, page.get("stacks")?);
     let album_choice = page.get("album_choice")?;
     let chosen = Chosen::in_trash(page.album_itself()?, images)?;
@@ -145,7 +145,7 @@ pub(super) enum FilterPurpose {
 }
 
 impl FilterWish {
-    pub(crate) fn read(page: &mut Input<'_>) -> Result<Self> {
+    pub(crate) fn read(page: &mut PageInput<'_>) -> Result<Self> {
         let (images, recipe): (_, String) = (page.images()?, page.required("recipe")?);
         let (separate, on_shown, show) = (page.get("separate")?, page.get("on_shown")?, page.get("show")?);
 
@@ -164,7 +164,7 @@ impl FilterWish {
     }
 }
 
-pub(super) fn filter(page: &mut Input<'_>) -> Result<Work> {
+pub(super) fn filter(page: &mut PageInput<'_>) -> Result<Work> {
     let wish = FilterWish::read(page)?;
     let FilterWish { images, recipe, purpose, began_from, overrules } = wish.clone();
     let is_previewed = images.len() == 1 && purpose != FilterPurpose::AddSteps;

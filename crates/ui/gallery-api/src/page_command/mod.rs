@@ -1,6 +1,6 @@
 //! Carries out the commands that the gallery's page gives.
 //!
-//! `list` says which commands there are, and makes an ordinary request of each. `input` reads their fields and images. On the way
+//! `list` finds the rule that makes an ordinary request of a command's fields and images. On the way
 //! back, `visitors` takes out the paths of this computer for the least trusted phones, `keys` leaves only what a browser may know, and
 //! `answer` adds what only a page needs. `photos` gives a command that names no album in each album of its photos.
 //!
@@ -8,27 +8,27 @@
 
 mod answer;
 mod change;
-mod input;
+mod heart;
 mod keys;
-mod library;
 mod list;
 mod photos;
-mod rule;
 mod uncovering;
 mod undoing;
 mod visitors;
+mod work;
 
 use std::pin::Pin;
 
 pub use self::answer::PageAnswer;
-use self::input::Input;
-pub use self::input::PageFields;
-pub use self::keys::{Detail, keys_for_browser};
-use self::list::rule_for;
+pub use self::keys::keys_for_browser;
+pub use self::list::PageRules;
+use self::list::{page_input, rule_for};
 pub use self::photos::{ChangedInAlbum, ChangedPhotos, InAllAlbums};
 use self::photos::{PhotoChange, Reach};
-use self::rule::Work;
+use crate::page_command::work::Work;
 use commands_core::command::Agreed;
+pub use commands_core::page::Detail;
+pub use commands_core::page::input::PageFields;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::ALL_ALBUMS;
 use commands_core::selection::page_image::PageImage;
@@ -41,7 +41,7 @@ use storage_commands::storage::Storage;
 pub struct PageCommand {
     /// The album in the page's address. Unlike elsewhere, `None` never means the current one.
     pub album: Option<String>,
-    /// Its name in `list.rs`.
+    /// The name of its [`PageRule`].
     pub command: String,
     pub fields: PageFields,
     pub images: Option<Vec<PageImage>>,
@@ -116,12 +116,6 @@ impl Command for PageCommand {
 }
 
 impl PageCommand {
-    /// Whether a browser may give the command of this name through the proxy. The gallery's server asks this, because the node
-    /// does not know where a browser is.
-    pub fn works_away(command: &str) -> bool {
-        rule_for(command).is_some_and(|rule| rule.works_away)
-    }
-
     /// Takes the place of `run`. The registry calls it, and lends it its own way to carry out requests.
     pub async fn run_with(
         self,
@@ -130,7 +124,7 @@ impl PageCommand {
         progress_sender: &ProgressSender,
     ) -> Result<PageAnswer> {
         let sender = self.access();
-        let detail = Detail::of_command(&self.command, sender);
+        let detail = node.feature::<PageRules>().detail_for(&self.command, sender);
 
         let runner = Runner { carry_out, node, progress_sender, agreed: self.agreed.clone() };
         let mut result = self.work(&runner).await;
@@ -169,13 +163,13 @@ impl PageCommand {
     fn read_work(self, node: &Snapshot) -> Result<Work> {
         let sender = self.access();
         let Self { album, command, fields, images, .. } = self;
-        let Some(rule) = rule_for(&command) else {
+        let Some(rule) = rule_for(node, &command) else {
             let why = format!("a page cannot give the command {:?}", shorten(&command, 40));
-            return Err(input::refusal(why));
+            return Err(commands_core::page::input::refusal(why));
         };
 
         let reach = Reach::of(&command).filter(|_| album.as_deref() == Some(ALL_ALBUMS));
-        let mut page = Input::new(node, album, fields, images).sent_by(sender);
+        let mut page = page_input(node, album, fields, images).sent_by(sender);
         let work = match reach {
             Some(reach) => PhotoChange::read(&mut page, &command, reach)?,
             None => rule.read_work(&mut page)?,

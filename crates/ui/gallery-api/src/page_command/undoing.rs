@@ -3,13 +3,13 @@
 use crdt::note::Field;
 
 use super::Runner;
-use super::input::Input;
-use super::rule::Work;
+use crate::page_command::work::Work;
 use crate::web::change_report::{ChangeReport, FailedImage};
 use commands_core::changes::effects::Effect;
 use commands_core::command::asking::on_behalf_of;
 use commands_core::entrances::worth_asking::worth_asking;
 use commands_core::outsiders::uncovering::require_consent;
+use commands_core::page::input::PageInput;
 use commands_core::prelude::*;
 use history_commands::history::undo::{Undo, UndoReport, outcome_text, uncovered_by_undos};
 
@@ -19,7 +19,7 @@ pub(super) struct Undoing {
     sender: Access,
 }
 
-pub(super) fn undo(page: &mut Input<'_>) -> Result<Work> {
+pub(super) fn undo(page: &mut PageInput<'_>) -> Result<Work> {
     let commands: Vec<String> = page.required("commands")?;
     let (node, label) = (page.node, page.album()?);
 

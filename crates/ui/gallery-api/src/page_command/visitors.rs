@@ -39,7 +39,7 @@ pub(super) fn withhold_paths(answer: Result<Reply>, home: &Path) -> Result<Reply
     Err(failure)
 }
 
-/// The replies that have a path in one of the keys that a visitor gets (`keys/table.rs`).
+/// The replies that have a path in one of the keys that a visitor gets.
 fn reply_without_paths(mut reply: Reply) -> Reply {
     edit(&mut reply, remove_from_health);
     edit(&mut reply, |list: &mut VaultList| list.vaults.iter_mut().for_each(remove_from_vault));

@@ -146,6 +146,16 @@ fn page_images<'a>(images: impl Iterator<Item = (&'a String, &'a String)>) -> Ve
 }
 
 impl Show for ChangeReport {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+        "album done did commands already failed images replacement_seen_by effect lacks_originals without_copy",
+    )
+    .visitor_details(
+        "later_work nobody_found same_file_as edited links_of_others public_links unchanged hint",
+    )
+    .full_details("unedited replaced lab_notes first_frame_only"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let note = |image: &FailedImage| {
             commands_core::printing::page::item_line(&image.name, &image.message, &image.hint)

@@ -5,7 +5,6 @@ pub mod browse;
 pub mod change_report;
 pub mod downloads;
 pub mod gallery;
-pub(crate) mod page_entries;
 pub mod page_find;
 pub mod set_aside;
 pub mod standing;

@@ -72,6 +72,10 @@ impl Command for ListSetAside {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-aside", |page| {
+        Ok(ListSetAside { with_other_people: page.sender >= Access::Local }.into())
+    })];
+
     type Reply = SetAsideList;
 
     fn access(&self) -> Access {
@@ -117,6 +121,15 @@ impl Command for RestoreSetAside {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[
+        // Not the album of the page's address, for which the server has a default.
+        PageRule::at_home("restore-set-aside", |page| {
+            let with_other_people = page.sender >= Access::Local;
+            Ok(RestoreSetAside { album: page.get("to")?, folder: page.get("folder")?, with_other_people }
+                .into())
+        }),
+    ];
+
     type Reply = ChangeReport;
 
     fn access(&self) -> Access {
@@ -156,6 +169,10 @@ impl Command for RestoreSetAside {
 }
 
 impl Show for SetAsideList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("folders"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let line = |folder: &SetAsideSummary| {
             format!("{} {}\n", shorten(&folder.name, CHOSEN_NAME_COLUMNS), folder.count)

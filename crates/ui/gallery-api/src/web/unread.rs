@@ -71,6 +71,9 @@ impl Command for ListUnread {
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::anywhere("unread", |page| Ok(ListUnread { seen: page.get("seen")? }.into()))];
+
     type Reply = UnreadList;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -161,6 +164,10 @@ fn unread_in(node: &Snapshot, album: &Album, seen: u64) -> AlbumUnread {
 }
 
 impl Show for UnreadList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("albums"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let count = self.albums.iter().map(|album| album.messages.saturating_add(album.comments));
         format!("{} unread\n", count.fold(0, u64::saturating_add)).into()

@@ -88,6 +88,11 @@ impl Command for WholeTrash {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("whole-trash", |page| {
+        let (only, moved, offset) = (page.get("only")?, page.get("moved")?, page.get("offset")?);
+        Ok(WholeTrash { only, moved, offset, limit: page.limit(60)?.unwrap_or_default() }.into())
+    })];
+
     type Reply = TrashContents;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -336,6 +341,10 @@ fn own_deletion(node: &Snapshot, album: &Album) -> Option<String> {
 }
 
 impl Show for TrashContents {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("photos removed moved albums"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let row = |photo: &TrashedPhoto| {
             let albums = self.albums.iter().filter(|album| photo.album_ids.contains(&album.id));

@@ -1,6 +1,6 @@
 // The shapes of what the server sends, and of what a view is given. Types only.
 // `scripts/lint.sh javascript` writes replies.ts from the structs in Rust, whose comments explain the keys. A browser gets only the keys
-// that `page_command/keys/table.rs` lists.
+// that `peer/tests/tidy/page_list.txt` lists.
 
 /** @import * as Rust from "../../replies.js" */
 

@@ -145,6 +145,10 @@ fn require_owner(node: &Node, album: &Album, part: AlbumPart) -> Result<()> {
 }
 
 impl Show for ChangedAlbum {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album album_id id changed was description cover cover_hash deleted"))
+    }
+
     fn new_album_name(&self) -> Option<&str> {
         (self.changed == AlbumPart::Name).then_some(&self.album)
     }

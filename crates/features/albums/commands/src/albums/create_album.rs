@@ -73,6 +73,11 @@ impl Command for CreateAlbum {
     // The new album is empty, and no phone feeds it.
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("create-album", |page| {
+        let name = check::album_name(&page.get::<String>("name")?)?;
+        Ok(CreateAlbum { name, members_of: page.get("members_of")? }.into())
+    })];
+
     type Reply = EnteredAlbum;
 
     fn access(&self) -> Access {

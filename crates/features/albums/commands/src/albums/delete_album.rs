@@ -44,6 +44,9 @@ impl Command for DeleteAlbum {
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::at_home("delete-album", |page| Ok(DeleteAlbum { album: page.album()? }.into()))];
+
     type Reply = ChangedAlbum;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -45,6 +45,10 @@ impl Command for DescribeAlbum {
     needs_one_album!(Edits);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("describe-album", |page| {
+        Ok(DescribeAlbum { album: page.album()?, text: page.get("text")? }.into())
+    })];
+
     type Reply = ChangedAlbum;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -210,6 +210,10 @@ pub async fn wait_until_readmitted(node: &Handle, id: AlbumId, deadline: Instant
 }
 
 impl Show for EnteredAlbum {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album album_id owner role members images distinct created deleted"))
+    }
+
     fn shared_warnings(&self) -> Warnings {
         Warnings { heir_warning: self.heir_warning.clone(), ..Warnings::default() }
     }

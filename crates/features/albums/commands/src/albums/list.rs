@@ -69,6 +69,8 @@ impl Command for List {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("list", |_| Ok(List { album: None }.into()))];
+
     type Reply = Albums;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -182,6 +184,10 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
 }
 
 impl Show for Albums {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("albums quitting"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let mut notes = match self.quitting.is_empty() {
             true => String::new(),

@@ -39,6 +39,10 @@ impl Command for RenameAlbum {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("rename-album", |page| {
+        Ok(RenameAlbum { album: page.album()?, name: page.get("name")? }.into())
+    })];
+
     type Reply = ChangedAlbum;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

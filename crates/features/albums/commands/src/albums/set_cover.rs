@@ -47,6 +47,10 @@ impl Command for SetCover {
     completes_names_in!(name);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-cover", |page| {
+        Ok(SetCover { album: page.album()?, name: page.if_chosen(PageInput::one_image)? }.into())
+    })];
+
     type Reply = ChangedAlbum;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

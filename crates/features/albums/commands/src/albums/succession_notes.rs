@@ -4,7 +4,6 @@ use crdt::carry::LatePurges;
 use crdt::succession::Offer;
 use node::custody::Custody;
 use node::invitations::links::{LinkState, links_of};
-use node::purge::for_adders;
 
 use super::succession_texts::{SuccessionKind as Kind, SuccessionNote};
 use commands_core::common::holders::gone_on_from;

@@ -52,6 +52,13 @@ impl Command for CopyImage {
     selects_by!(which.select);
     completes_names_in!(which.names);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("copy-image", |page| {
+        let which = super::photos_to_transfer(page)?;
+        Ok(CopyImage { album: page.album()?, which, to: page.get("to")?, comments: page.get("comments")? }
+            .into())
+    })
+    .with_details()];
+
     type Reply = CopiedImages;
 
     fn changes(&self) -> bool {

@@ -12,6 +12,7 @@ pub mod uncovering;
 pub mod undoing;
 pub mod words;
 
+use crate::albums::only_here::photos_only_in;
 use crdt::ImageView;
 use crdt::carry::Copies;
 use crdt::fact::Image;
@@ -467,6 +468,14 @@ async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSende
 }
 
 impl Show for CopiedImages {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album to to_id moved id copied already left seen_by stripped")
+                .visitor_details("stars_left comments_left")
+                .full_details("comments_quoted"),
+        )
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.id.as_deref()
     }
@@ -526,4 +535,14 @@ impl CopiedImages {
         }
         notes
     }
+}
+
+/// The chosen photos, or with `only_here` those that are in no other album.
+fn photos_to_transfer(page: &mut PageInput<'_>) -> Result<ImageChoice> {
+    if !page.get::<bool>("only_here")? {
+        return page.stacks();
+    }
+
+    let select = SelectFlags::of_entries(photos_only_in(page.node, page.album_itself()?));
+    Ok(ImageChoice { names: Vec::new(), select }.with_stacks(true))
 }

@@ -46,6 +46,13 @@ impl Command for MoveImage {
     selects_by!(which.select);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("move-image", |page| {
+        let which = super::photos_to_transfer(page)?;
+        Ok(MoveImage { album: page.album()?, which, to: page.get("to")?, comments: page.get("comments")? }
+            .into())
+    })
+    .with_details()];
+
     type Reply = CopiedImages;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -89,6 +89,17 @@ impl Command for SetDate {
     needs_one_album!(Edits);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-date", |page| {
+        let (to, shift, clear): (Option<_>, Option<_>, _) =
+            (page.get("to")?, page.get("shift")?, page.get("clear")?);
+        if [to.is_some(), shift.is_some(), clear].iter().filter(|is_given| **is_given).count() != 1 {
+            return Err(Failure::new(Code::Usage, "a date or a shift is needed", "give one of them"));
+        }
+
+        let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
+        Ok(SetDate { album, to, shift, clear, select, in_sight, ..SetDate::default() }.into())
+    })];
+
     type Reply = NotedImages;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {

@@ -167,6 +167,12 @@ pub fn details_among(shelf: &Shelf<'_>, file: BlobHash) -> Option<ImageDetails> 
 }
 
 impl Show for ImageDetails {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "album image source versions ratings others names is_date_mended guest elsewhere",
+        ))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let images = self.source.iter().chain([&self.image]).chain(&self.versions);
         let mut out = image_table_with(None, images.map(|image| (image, None)), false, None, paint, columns);

@@ -179,6 +179,10 @@ pub(super) fn refuse_for_the_past(album: Option<&str>, select: &SelectFlags) -> 
 }
 
 impl Show for Images {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album images total offset in_album stacked sort held"))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let recoverable = &self.recoverable;
         let Self { offset, total, .. } = *self;

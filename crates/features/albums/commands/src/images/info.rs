@@ -90,6 +90,11 @@ impl Command for Info {
     needs_one_album!(ReadsFiles);
     completes_names_in!(name);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("info", |page| {
+        Ok(Info { album: page.album()?, name: page.one_image()? }.into())
+    })
+    .with_details()];
+
     type Reply = ImageInfo;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -188,6 +193,15 @@ fn label_of(work: &OverruledWork) -> &str {
 }
 
 impl Show for ImageInfo {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+        "album image source versions ratings others names is_date_mended guest added_as taken_by_file \
+         taken_from place position place_from camera lens exposure",
+    )
+    .visitor_details("overruled carried_by")
+    .full_details("recoverable"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let ImageDetails { album, image, versions, ratings, others, .. } = &self.details;
         let time = |time: &String| time.replacen('T', " ", 1);

@@ -50,6 +50,17 @@ impl Command for Caption {
     needs_one_album!(Edits);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("caption", |page| {
+        Ok(Caption {
+            album: page.album()?,
+            words: page.words()?,
+            clear: page.get("clear")?,
+            select: page.select()?,
+            stacks: Default::default(),
+        }
+        .into())
+    })];
+
     type Reply = NotedImages;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {

@@ -41,6 +41,10 @@ impl Command for Comment {
     needs_one_album!(Edits);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("comment", |page| {
+        Ok(Comment { album: page.album()?, words: page.words()?, select: page.select()? }.into())
+    })];
+
     type Reply = NotedImages;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {

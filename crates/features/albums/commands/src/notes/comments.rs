@@ -47,6 +47,10 @@ impl Command for Comments {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFacts);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("comments", |page| {
+        Ok(Comments { album: page.album()?, name: page.one_image()?, remove: page.get("remove")? }.into())
+    })];
+
     type Reply = CommentList;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
@@ -134,6 +138,10 @@ pub(crate) fn comment_lines(comments: &[CommentEntry], indent: &str, paint: Pain
 }
 
 impl Show for CommentList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album name hash comments removed id"))
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.id.as_deref()
     }

@@ -66,6 +66,11 @@ impl Command for RenameImage {
     completes_names_in!(which.names);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("rename-image", |page| {
+        Ok(RenameImage { album: page.album()?, which: page.stacks()?, new_name: page.get("new_name")? }
+            .into())
+    })];
+
     type Reply = NotedImages;
 
     fn typed_file(&self) -> Option<TypedFile> {

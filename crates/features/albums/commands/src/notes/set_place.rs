@@ -71,6 +71,12 @@ impl Command for SetPlace {
     completes_names_in!(names);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-place", |page| {
+        let (to, clear) = (page.get("to")?, page.get("clear")?);
+        let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
+        Ok(SetPlace { album, to, clear, select, in_sight, ..SetPlace::default() }.into())
+    })];
+
     type Reply = NotedImages;
 
     fn for_photos(&self) -> Option<ForPhotos> {

@@ -57,6 +57,11 @@ impl Command for SetTop {
     completes_names_in!(names);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-top", |page| {
+        Ok(SetTop { album: page.album()?, names: Vec::new(), select: page.select()? }.into())
+    })
+    .with_details()];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

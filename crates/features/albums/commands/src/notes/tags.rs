@@ -40,6 +40,9 @@ impl Command for Tags {
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::anywhere("tags", |page| Ok(Tags { album: page.album()? }.into()))];
+
     type Reply = TagList;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -71,6 +74,10 @@ pub fn count_tags(album: &Album) -> Vec<TagCount> {
 }
 
 impl Show for TagList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album tags"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let Some(first) = self.tags.first() else {
             let notes = format!("{} has no tags yet\n", clean(&self.album));

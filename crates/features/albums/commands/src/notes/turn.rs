@@ -92,6 +92,11 @@ impl Command for Turn {
     completes_names_in!(which.names);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("turn", |page| {
+        let (album, which) = (page.album()?, page.stacks()?);
+        Ok(Turn { album, which, quarters: page.get("quarters")?, in_sight: page.get("in_sight")? }.into())
+    })];
+
     type Reply = NotedImages;
 
     fn for_photos(&self) -> Option<ForPhotos> {

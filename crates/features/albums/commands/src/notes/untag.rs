@@ -48,6 +48,17 @@ impl Command for Untag {
     completes_names_in!(names);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("untag", |page| {
+        Ok(Untag {
+            album: page.album()?,
+            word: page.get("word")?,
+            names: Vec::new(),
+            select: page.select()?,
+            stacks: Default::default(),
+        }
+        .into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -204,6 +204,13 @@ pub(crate) fn images_and_text(
 }
 
 impl Show for NotedImages {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album field id changed unchanged undated places replacement_seen_by")
+                .visitor_details("kept_edits links_of_others"),
+        )
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.id.as_deref()
     }

@@ -61,6 +61,10 @@ impl Command for Verify {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     completes_names_in!(name);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("verify", |page| {
+        Ok(Verify { album: page.album()?, name: page.one_image()? }.into())
+    })];
+
     type Reply = VersionVerdict;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -155,6 +159,12 @@ async fn make_again_and_compare(
 }
 
 impl Show for VersionVerdict {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "album name hash source version_of recipe pixel_engine verified differs step why",
+        ))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let name = shorten(&self.name, IMAGE_NAME_COLUMNS);
         let source = match &self.source {

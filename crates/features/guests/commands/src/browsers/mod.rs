@@ -110,6 +110,10 @@ impl Command for Browsers {
 }
 
 impl Show for BrowserList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("browsers ended"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let name = |entry: &BrowserEntry| shorten(&entry.name, DEVICE_NAME_COLUMNS);
         let row = |entry: &BrowserEntry| {

@@ -184,6 +184,25 @@ impl Command for MakeGuestLink {
     const REVEALS: Reveals<Self> =
         Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
 
+    const FROM_PAGE: &[PageRule] = &[
+        // A guest link to chosen photos. It cannot let guests add, since they would not see what they have added.
+        PageRule::at_home("guest-link", |page| {
+            let chosen = Some(page.chosen_photos()?);
+            Ok(MakeGuestLink {
+                album: page.album()?,
+                chosen,
+                seconds: page.required("seconds")?,
+                bytes: None,
+                originals: page.get("originals")?,
+                comment: page.get("comment")?,
+                names: page.get("names")?,
+                label: page.get("label")?,
+                no_lan: false,
+            }
+            .into())
+        }),
+    ];
+
     type Reply = GuestLinkEntry;
 
     fn given_originals(&self) -> Option<GivenOriginals> {
@@ -278,6 +297,13 @@ async fn announce(node: &Handle, guest: Guest) -> Result<()> {
 }
 
 impl Show for GuestLinkEntry {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "id url album album_id label may_add bytes_left may_download may_comment sees_names chosen reach \
+         served lacks_ffmpeg made until",
+        ))
+    }
+
     /// The address is alone on stdout, so that it can be passed on to another program.
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (album, until) = (shorten(&self.album, IMAGE_NAME_COLUMNS), time_text(&self.until));

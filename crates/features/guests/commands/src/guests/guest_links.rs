@@ -128,6 +128,10 @@ impl Command for GuestLinks {
 }
 
 impl Show for GuestLinkList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("links tvs ended"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let id = |id: &str| shorten(id, USER_NAME_COLUMNS);
         let mut out: String =

@@ -55,6 +55,10 @@ impl Command for GuestTalk {
 }
 
 impl Show for GuestLines {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("lines"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!("{}\n", human::count(self.lines.len() as u64, "line", "lines")).into()
     }

@@ -92,6 +92,10 @@ impl Command for InviteTv {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("invite-tv", |page| {
+        Ok(InviteTv { album: page.album()?, no_lan: false, is_album_named: true }.into())
+    })];
+
     type Reply = TvAddress;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -127,6 +131,10 @@ impl Command for InviteTv {
 }
 
 impl Show for TvAddress {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("url album reach served until"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let mut notes =
             format!("open this in the TV's browser before {}; it shows six digits\n", time_text(&self.until));
@@ -191,6 +199,16 @@ impl Command for AdmitTv {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> =
         Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
+
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("admit-tv", |page| {
+        Ok(AdmitTv {
+            album: page.album()?,
+            digits: page.get("digits")?,
+            seconds: page.get("seconds")?,
+            label: page.get("label")?,
+        }
+        .into())
+    })];
 
     type Reply = TvEntry;
 
@@ -291,6 +309,10 @@ fn checked_digits(typed: &str) -> Result<String> {
 }
 
 impl Show for TvEntry {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("id url machine album album_id label served made until"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let out = format!(
             "the TV at {} sees {} until {}\n",

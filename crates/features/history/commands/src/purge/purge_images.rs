@@ -261,6 +261,16 @@ impl Command for Purge {
     });
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("purge", |page| {
+        Ok(Purge {
+            album: page.album()?,
+            which: page.if_chosen(PageInput::stacks_or_trash)?,
+            consent: page.get("consent")?,
+        }
+        .into())
+    })
+    .with_details()];
+
     type Reply = PurgedImages;
 
     fn agree(&mut self) {
@@ -571,6 +581,14 @@ fn images_text(images: &[PurgedImage], album: &str) -> String {
 }
 
 impl Show for PurgeQuestion {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_question("album images last_copies delay fingerprint")
+                .visitor_details("successions former_vaults overruled")
+                .full_details("set_aside_by also_in recoverable"),
+        )
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let remarks = &self.remarks;
         let hashes: BTreeSet<_> = remarks.overruled.iter().map(|work| &work.hash).collect();
@@ -604,6 +622,14 @@ impl Show for PurgeQuestion {
 }
 
 impl Show for PurgedImages {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album id purged left last_copies delay devices")
+                .visitor_details("successions former_vaults overruled")
+                .full_details("set_aside_by also_in recoverable"),
+        )
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let remarks = &self.remarks;
         let have_others_gone_on =

@@ -127,6 +127,11 @@ impl Command for Purges {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("purges", |page| {
+        Ok(Purges { album: page.album()?, limit: page.limit(20)? }.into())
+    })
+    .with_details()];
+
     type Reply = PurgeList;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -166,6 +171,10 @@ impl Command for CallBack {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
+
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("call-back", |page| {
+        Ok(CallBack { album: page.album()?, digits: page.get("digits")? }.into())
+    })];
 
     type Reply = RestoredImages;
 
@@ -331,6 +340,13 @@ pub(super) fn device_rows(devices: &[DeviceState], paint: Paint) -> String {
 }
 
 impl Show for PurgeList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album purges total")
+                .visitor_details("successions former_vaults purged_edits"),
+        )
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let entry = |purge: &PurgeEntry| {
             let names: Vec<String> = purge.images.iter().map(|image| image.name.clone()).collect();

@@ -291,6 +291,10 @@ fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
 }
 
 impl Show for RestoredImages {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album restored"))
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.undo_id.as_deref()
     }

@@ -193,6 +193,13 @@ impl Trash {
 }
 
 impl Show for TrashList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album images offset total expires_after")
+                .full_details("overruled inherited earlier_edits"),
+        )
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let overruled: BTreeMap<_, _> = self.overruled.iter().map(|work| (&work.hash, work)).collect();
         let row = |image: &TrashEntry| {

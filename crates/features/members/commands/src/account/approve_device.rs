@@ -82,6 +82,10 @@ impl Command for ApproveDevice {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("approve-device", |page| {
+        Ok(ApproveDevice { password: page.get("password")? }.into())
+    })];
+
     type Reply = DeviceCode;
 
     fn set_password(&mut self, password: Secret) {
@@ -169,6 +173,8 @@ impl Command for Approval {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("approval", |_| Ok(Approval {}.into()))];
+
     type Reply = ApprovedDevice;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -208,6 +214,10 @@ impl Command for Approval {
 }
 
 impl Show for DeviceCode {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("user code expires central network"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let code = clean(&self.code);
         let code_with_central = codes::with_central(&self.code, self.central.as_deref());
@@ -226,6 +236,10 @@ impl Show for DeviceCode {
 }
 
 impl Show for ApprovedDevice {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("label device"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let name = shorten(&self.label, DEVICE_NAME_COLUMNS);
         let out = format!(

@@ -113,6 +113,14 @@ impl Command for ChangePassword {
     // The reply tells which password counts from now on.
     const IS_AWAITED_AFTER_STOP: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("change-password", |page| {
+        let root_key_from = match page.get("words")? {
+            Some(words) => RootKeySource::Words(words),
+            None => RootKeySource::Password(page.get("password")?),
+        };
+        Ok(ChangePassword { root_key_from, new_password: page.new_password("new_password")? }.into())
+    })];
+
     type Reply = ChangedPassword;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -232,6 +240,10 @@ fn unfinished(failure: Failure) -> Failure {
 }
 
 impl Show for ChangedPassword {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("user escrow other_devices"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let escrow = if self.escrow { "; escrow stays on, with the new one" } else { "" };
         let notes = match self.other_devices.is_empty() {

@@ -55,6 +55,8 @@ impl Command for Devices {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("devices", |_| Ok(Devices {}.into()))];
+
     type Reply = DeviceList;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -114,6 +116,10 @@ fn list_devices(node: &Node, certificate: &Certificate, online: &[PublicKey]) ->
 }
 
 impl Show for DeviceList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("user devices complete"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let row = |device: &Device| {
             let name = shorten(device.label.as_deref().unwrap_or("-"), DEVICE_NAME_COLUMNS);

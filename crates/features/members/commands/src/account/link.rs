@@ -70,6 +70,11 @@ impl Command for Link {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("link", |page| {
+        let (code, host) = codes::parse_code_and_central(&[page.get("code")?])?;
+        Ok(Link { code, host }.into())
+    })];
+
     type Reply = RecoveredAccount;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

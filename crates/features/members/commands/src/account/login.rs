@@ -82,6 +82,10 @@ impl Command for Login {
     const NEEDS_FIRST_SYNC: bool = false;
     const MAY_MAKE_HOME: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("login", |page| {
+        Ok(Login { user: page.get("user")?, password: page.get("password")? }.into())
+    })];
+
     type Reply = LoginReply;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -15,6 +15,7 @@ pub mod login;
 pub mod logout;
 pub mod new_device;
 pub mod new_name;
+pub(crate) mod page_input;
 pub mod recover;
 pub mod recovering;
 mod recovering_people;
@@ -78,6 +79,12 @@ impl Session {
 }
 
 impl Show for Session {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "user user_id device central registered recovery_words needs_change_password",
+        ))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (text, next) = match self.registered {
             true => ("registered", "\0/createAlbum NAME, or \0/join CODE with a code from a friend"),

@@ -165,6 +165,14 @@ impl RecoveredAccount {
 }
 
 impl Show for RecoveredAccount {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("user user_id device label central albums search vault").full_details(
+            "distinct_photos recovered_people people_to_recover links_left_behind vault_settings \
+         vault_central albums_not_found open_purges on_hold also_revoked not_revoked household_unread \
+         member_search",
+        ))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let albums_text = match self.albums.len() as u64 {
             0 => "no albums yet".to_owned(),

@@ -6,6 +6,7 @@
 //!
 //! Effects of `recover`: adds a place, adds a right.
 
+use commands_core::common::codes;
 use crdt::keys::KeyPair;
 use node::account::Account;
 use node::account::recovery;
@@ -107,6 +108,20 @@ impl Command for Recover {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
+
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("recover", |page| {
+        Ok(Recover {
+            user: check::user_name(&page.get::<String>("name")?)?,
+            words: page.get("words")?,
+            password: page.new_password("password")?,
+            anew: page.get("anew")?,
+            vault: page.has("place").then(|| page.confirmed_place()).transpose()?.map(Box::new),
+            fingerprint: None,
+            host: page.get::<Option<String>>("host")?.as_deref().map(codes::complete_address).transpose()?,
+        }
+        .into())
+    })
+    .with_details()];
 
     type Reply = RecoveredAccount;
 

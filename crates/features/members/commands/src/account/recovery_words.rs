@@ -47,6 +47,10 @@ impl Command for RecoveryWords {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("recovery-words", |page| {
+        Ok(RecoveryWords { password: page.get("password")? }.into())
+    })];
+
     type Reply = AccountWords;
 
     fn set_password(&mut self, password: Secret) {
@@ -69,6 +73,10 @@ async fn read_words(node: &Handle, password: Secret) -> Result<AccountWords> {
 }
 
 impl Show for AccountWords {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("user recovery_words central"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let text = recovery_words_text(&self.user, &self.recovery_words, self.central.as_deref());
         page_with_next(text, "\0/confirmWords checks what you wrote down")

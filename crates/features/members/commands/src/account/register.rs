@@ -6,6 +6,7 @@
 //!
 //! Effects of `register`: adds a place, adds a right.
 
+use crate::account::page_input;
 use ::central::{Client, ClientError, names, proto};
 use node::account::Account;
 
@@ -153,6 +154,9 @@ impl Command for Register {
     // The server may have the account already, and the reply has its recovery words.
     const IS_AWAITED_AFTER_STOP: bool = true;
     const MAY_MAKE_HOME: bool = true;
+
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::at_home("register", |page| Ok(page_input::new_account(page)?.into()))];
 
     type Reply = Session;
 

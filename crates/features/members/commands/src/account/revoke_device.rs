@@ -84,6 +84,16 @@ impl Command for RevokeDevice {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[
+        // Before this and `remove-user`, the page itself asks about last copies.
+        PageRule::at_home("revoke-device", |page| {
+            let (device, password) = (page.get("device")?, page.get("password")?);
+            Ok(RevokeDevice { device, password, is_confirmed: true, last_copies: LastCopiesConsent::GoOn }
+                .into())
+        })
+        .with_details(),
+    ];
+
     type Reply = RevokedDevice;
 
     fn set_password(&mut self, password: Secret) {
@@ -193,6 +203,14 @@ async fn revoke(
 }
 
 impl Show for RevokedDevice {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("label device albums announced last_copies unread_vaults")
+                .visitor_details("shut_out")
+                .full_details("also_revoked not_revoked household_unread"),
+        )
+    }
+
     fn warning(&self) -> Option<String> {
         let way_back = format!(
             "if you still have the computer, save the images there with {ELSEWHERE}\0/export DIR and add the files here"

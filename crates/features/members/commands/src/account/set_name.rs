@@ -54,6 +54,9 @@ impl Command for SetName {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::at_home("set-name", |page| Ok(SetName { name: page.get("name")? }.into()))];
+
     type Reply = ChosenName;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -97,6 +100,10 @@ fn checked(text: &str) -> Result<String> {
 }
 
 impl Show for ChosenName {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("user name shown"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!("the gallery shows {} as {}\n", clean(&self.user), clean(&self.shown)).into()
     }

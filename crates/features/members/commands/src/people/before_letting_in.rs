@@ -15,6 +15,9 @@ impl Command for BeforeLettingIn {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::at_home("before-letting-in", |page| Ok(BeforeLettingIn { album: page.album()? }.into()))];
+
     type Reply = DoneMessage;
 
     async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -96,6 +96,22 @@ impl Command for Chat {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[
+        PageRule::at_home("remove-chat", |page| {
+            let lines = OwnLines::Exactly { text: page.get("text")?, at: page.get("at")? };
+            Ok(Chat { album: page.album()?, limit: None, since: None, remove: Some(lines) }.into())
+        }),
+        PageRule::anywhere("chat", |page| {
+            Ok(Chat {
+                album: page.album()?,
+                limit: page.limit(200)?,
+                since: page.get("since")?,
+                remove: None,
+            }
+            .into())
+        }),
+    ];
+
     type Reply = ChatReply;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -143,6 +159,10 @@ impl Command for Chat {
 }
 
 impl Show for ChatLine {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album user at text"))
+    }
+
     /// `2026-11-21 08:30  alice: hello`
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let time = terminal::time::date_and_time(&self.at);
@@ -153,6 +173,10 @@ impl Show for ChatLine {
 }
 
 impl Show for ChatLines {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album lines total"))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let shown = self.lines.len() as u64;
         let notes = match self.total {

@@ -46,6 +46,10 @@ impl Command for InviteLink {
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("invite-link", |page| {
+        Ok(InviteLink { album: page.album()?, role: page.get("role")?, uses: page.uses()? }.into())
+    })];
+
     type Reply = MadeLink;
 
     fn given_originals(&self) -> Option<GivenOriginals> {
@@ -182,6 +186,10 @@ pub(super) async fn cancel_closed_links(node: &Handle, album: AlbumId) -> Result
 }
 
 impl Show for MadeLink {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("link number album role uses expires vault needs_place"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let place = if self.needs_place {
             format!(" --vault PLACE, with the place of the vault {}", clean(&self.vault))

@@ -59,6 +59,8 @@ impl Command for Invites {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("invites", |_| Ok(Invites {}.into()))];
+
     type Reply = InviteList;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -119,6 +121,10 @@ fn joined_text(entry: &InviteEntry) -> String {
 }
 
 impl Show for InviteList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("invites"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let row = |entry: &InviteEntry| {
             let code = match (&entry.code, &entry.user) {

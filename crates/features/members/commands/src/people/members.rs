@@ -115,6 +115,10 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
 }
 
 impl Show for MemberList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album owner members paused void_removals published"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let row = |member: &Member| {
             let day = member.added.as_deref().map(terminal::time::date).unwrap_or_default();

@@ -230,6 +230,14 @@ pub(super) async fn change_role_of(
 }
 
 impl Show for Membership {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album user role was announced last_copies vaults unread_vaults")
+                .visitor_details("shut_out void_removal")
+                .full_details("other_albums still_paused"),
+        )
+    }
+
     fn warning(&self) -> Option<String> {
         let way_back = "to get the files, let them in again, then \0/pin NAME and \0/sync; those in the trash first need \0/restore NAME";
 

@@ -74,6 +74,12 @@ impl Command for RemoveUser {
 
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("remove-user", |page| {
+        let (album, user) = (page.album()?, page.get("user")?);
+        Ok(RemoveUser { album, user, all_albums: false, last_copies: LastCopiesConsent::GoOn }.into())
+    })
+    .with_details()];
+
     type Reply = Membership;
 
     fn agree(&mut self) {

@@ -48,6 +48,9 @@ impl Command for Say {
     needs_one_album!(Edits);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::anywhere("say", |page| Ok(Say { album: page.album()?, text: page.get("text")? }.into()))];
+
     type Reply = ChatLine;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

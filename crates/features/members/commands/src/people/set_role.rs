@@ -20,6 +20,10 @@ impl Command for SetRole {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-role", |page| {
+        Ok(SetRole { album: page.album()?, user: page.get("user")?, role: page.required("role")? }.into())
+    })];
+
     type Reply = Membership;
 
     fn given_originals(&self) -> Option<GivenOriginals> {

@@ -91,6 +91,12 @@ impl Command for Answers {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("answers", |page| {
+        Ok(Answers { album: page.album()?, let_out: page.get("let_out")?, remove: page.get("remove")? }
+            .into())
+    })
+    .with_details()];
+
     type Reply = AnswerList;
 
     fn only_looks(&self) -> bool {
@@ -276,6 +282,10 @@ impl AnswerSender {
 }
 
 impl Show for AnswerList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album senders change id").full_details("over_limit refused_answers"))
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.id.as_deref()
     }

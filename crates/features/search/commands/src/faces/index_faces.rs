@@ -53,6 +53,10 @@ pub(crate) async fn run(index: Index, node: &Handle, progress_sender: &ProgressS
 }
 
 impl Show for FacesQuestion {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_question("download"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!(
             "To find and compare faces, calotype needs two models: {} from {}.\n\
@@ -90,6 +94,10 @@ pub(super) fn counts_line(
 }
 
 impl Show for IndexedFaces {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album state counts downloaded_bytes stopped"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let downloaded = match self.downloaded_bytes {
             0 => String::new(),

@@ -122,6 +122,19 @@ impl Command for Faces {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("faces", |page| {
+        Ok(Faces {
+            album: page.album()?,
+            group: page.get("group")?,
+            person: page.get("person")?,
+            all: page.get("all")?,
+            hide: page.get("hide")?,
+            unhide: page.get("unhide")?,
+            limit: page.get("limit")?,
+        }
+        .into())
+    })];
+
     type Reply = FacesReply;
 
     fn only_looks(&self) -> bool {
@@ -270,6 +283,12 @@ impl FaceGroup {
 }
 
 impl Show for FaceList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+            "album state download_bytes sources counts suggestions groups total is_single",
+        ))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         if self.state != FaceConsent::On {
             let Failure { message, hint, .. } = self.state.refusal();

@@ -60,6 +60,17 @@ impl Command for NameFaces {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("name-faces", |page| {
+        Ok(NameFaces {
+            album: page.album()?,
+            person: page.get("person")?,
+            faces: page.get("faces")?,
+            except: page.get("except")?,
+            ..NameFaces::default()
+        }
+        .into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(mut self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

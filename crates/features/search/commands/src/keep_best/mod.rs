@@ -190,6 +190,11 @@ impl Command for KeepCopies {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("keep-best", |page| {
+        Ok(KeepCopies { album: page.album()?, groups: page.get("groups")? }.into())
+    })
+    .with_details()];
+
     type Reply = KeptBest;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -386,6 +391,13 @@ fn beneath(album: &Album, stacks: &Stacks, going: &[ImageView]) -> Vec<ImageView
 const GROUPS_SHOWN_MAX: usize = 20;
 
 impl Show for KeptBest {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album id groups left skipped edited may_join_links compared undecided")
+                .visitor_details("chosen_links"),
+        )
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.id.as_deref()
     }

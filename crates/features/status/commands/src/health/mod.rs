@@ -77,6 +77,8 @@ impl Command for Health {
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("health", |_| Ok(Health {}.into())).with_details()];
+
     type Reply = LibraryHealth;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -140,6 +142,14 @@ impl LibraryHealth {
 }
 
 impl Show for LibraryHealth {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("safety jobs")
+                .visitor_details("cautions successions missing_albums further_copies unlisted_files access")
+                .full_details("household rehearsals"),
+        )
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let rows = Self::rows(&self.safety, &self.jobs, &self.details);
         let rows: Vec<_> = rows.iter().map(|(label, text)| vec![left(label), sentence(text)]).collect();

@@ -82,6 +82,10 @@ impl HouseholdPerson {
 }
 
 impl Show for HouseholdList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("people bytes"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let mut out: String = self.people.iter().map(|person| person.text(paint)).collect();
         if self.people.iter().all(|person| person.is_first) {
@@ -123,6 +127,10 @@ pub struct PersonsCode {
 }
 
 impl Show for PersonsCode {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("name home added albums url phone served home_fails vault_error"))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let name = shorten(&self.name, USER_NAME_COLUMNS);
         let mut out = String::new();
@@ -185,6 +193,10 @@ pub struct RemovedPerson {
 }
 
 impl Show for RemovedPerson {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("name backup set_aside recovery_words"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let name = shorten(&self.name, USER_NAME_COLUMNS);
         let mut out = format!("removed the home of {name}\n");

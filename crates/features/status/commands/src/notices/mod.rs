@@ -102,6 +102,11 @@ impl Command for Notices {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("notices", |page| {
+        let on: Option<bool> = page.get("on")?;
+        Ok(Notices { album: if on.is_some() { page.album()? } else { None }, on }.into())
+    })];
+
     type Reply = NoticeSwitches;
 
     fn access(&self) -> Access {
@@ -164,6 +169,10 @@ impl Command for TestNotice {
 }
 
 impl Show for NoticeSwitches {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("albums"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let row = |it: &NoticeSwitch| {
             vec![left(shorten(&it.album, IMAGE_NAME_COLUMNS)), left(if it.on { "on" } else { "off" })]

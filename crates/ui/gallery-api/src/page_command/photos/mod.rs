@@ -7,9 +7,9 @@ mod parts;
 mod report;
 mod typed;
 
-use super::rule::Work;
 use super::uncovering::by_editor;
 use super::{Runner, keys};
+use crate::page_command::work::Work;
 use commands_core::command::Agreed;
 use commands_core::command::asking::on_behalf_of;
 use commands_core::entrances::worth_asking::uncovered_by_request;

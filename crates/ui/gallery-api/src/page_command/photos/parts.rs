@@ -6,15 +6,15 @@ use node::stacks;
 use serde_json::{Value, json};
 
 use super::{ChangedInAlbum, ChangedPhotos, Part, PhotoChange, Purpose};
-use crate::page_command::input::{Input, PageFields, refusal};
-use crate::page_command::list::rule_for;
-use crate::page_command::rule::Work;
-use crate::web::page_entries::entries_with_hashes;
+use crate::page_command::list::{page_input, rule_for};
+use crate::page_command::work::Work;
 use crate::web::whole_trash::removal_ids;
 use albums_commands::images::remove_image::may_remove;
 use albums_commands::notes::in_sight::InSight;
 use commands_core::admission::AlbumChoice;
 use commands_core::common::transfers::has_other_members;
+use commands_core::page::entries::entries_with_hashes;
+use commands_core::page::input::{PageFields, PageInput, refusal};
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{library, library_with, own_entry};
 use commands_core::selection::image_choice::view_of_removed;
@@ -69,7 +69,7 @@ struct Wish<'a> {
 impl PhotoChange {
     /// The field `albums` limits the change to the albums with these ids. With `dry_run` nothing is changed, and the reply says what would be.
     pub(in crate::page_command) fn read<'a>(
-        page: &mut Input<'a>,
+        page: &mut PageInput<'a>,
         command: &'a str,
         reach: Reach,
     ) -> Result<Work> {
@@ -93,7 +93,7 @@ impl PhotoChange {
         };
 
         let is_dry_run: bool = page.get("dry_run")?;
-        let chosen = page.if_chosen(Input::images)?;
+        let chosen = page.if_chosen(PageInput::images)?;
         let wish = Wish {
             node,
             command,
@@ -349,8 +349,8 @@ impl Wish<'_> {
         fields: PageFields,
         images: Option<Vec<PageImage>>,
     ) -> Result<Work> {
-        let rule = rule_for(command).ok_or_else(|| refusal(format!("{command} is no command")))?;
-        let mut input = Input::new(self.node, Some(album.id().hex()), fields, images);
+        let rule = rule_for(self.node, command).ok_or_else(|| refusal(format!("{command} is no command")))?;
+        let mut input = page_input(self.node, Some(album.id().hex()), fields, images);
 
         let work = rule.read_work(&mut input)?;
         input.finish().map(|()| work)

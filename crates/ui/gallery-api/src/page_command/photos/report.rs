@@ -168,6 +168,10 @@ impl ChangedPhotos {
 }
 
 impl Show for ChangedPhotos {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("done first_name albums commands failed last_copies left_in_trash"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let photos = |count: u64| human::count(count, "photo", "photos");
         let mut out = format!("changed {}\n", photos(self.done));

@@ -280,6 +280,10 @@ fn day_text(day: u32) -> Option<String> {
 }
 
 impl Show for MonthCounts {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("total months mark new_count on_this_day"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let line = |it: &MonthCount| format!("{} {}\n", shorten(&it.month, 7), it.count);
         self.months.iter().map(line).collect::<String>().into()

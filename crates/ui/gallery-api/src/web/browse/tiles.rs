@@ -4,6 +4,7 @@
 
 use std::time::Instant;
 
+use albums_commands::albums::only_here::photos_only_in;
 use node::custody::Custody;
 use node::stacks::{Part, Reach, ShownVersion};
 use node::timeline::{self, Timeline};
@@ -14,6 +15,9 @@ use commands_core::common::recoverable::Recoverable;
 use commands_core::outsiders::{OutgoingPhoto, Outside};
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{Meant, Shelf};
+
+/// Most tiles that a page gets for files that it names.
+const NAMED_TILES_MAX: usize = 500;
 
 /// How long a page may read the lengths of its films. Those that are left are read for a later page.
 const FILM_READING_TIME: Duration = Duration::from_millis(100);
@@ -113,6 +117,22 @@ impl Command for Tiles {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
+
+    const FROM_PAGE: &[PageRule] = &[
+        PageRule::anywhere("only-here", |page| {
+            let photos = photos_only_in(page.node, page.album_itself()?);
+            let from = TilesFrom::Files(photos.iter().map(|view| view.image.hash.hex()).collect());
+
+            Ok(Tiles { album: page.album()?, view: TimelineView::default(), from, limit: 0 }.into())
+        })
+        .with_details(),
+        PageRule::anywhere("tiles", |page| {
+            let from = TilesFrom::Files(page.get("files")?);
+            Ok(Tiles { album: page.album()?, view: TimelineView::default(), from, limit: NAMED_TILES_MAX }
+                .into())
+        })
+        .with_details(),
+    ];
 
     type Reply = TilePage;
 
@@ -268,6 +288,10 @@ fn tile(timeline: &Timeline, file: BlobHash, entry: ImageEntry, shows: Option<Sh
 }
 
 impl Show for TilePage {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("total offset tiles").visitor_details("favourites"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let line = |tile: &Tile| format!("{}\n", shorten(&tile.name, IMAGE_NAME_COLUMNS));
         self.tiles.iter().map(line).collect::<String>().into()

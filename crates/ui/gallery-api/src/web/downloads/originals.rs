@@ -6,9 +6,9 @@
 use node::custody::Custody;
 use node::stacks::{self, Reach};
 
-use crate::web::page_entries::entries_with_hashes;
 use albums_commands::images::writing::images_to_write;
 use commands_core::common::transfers::{is_within_reach, not_here};
+use commands_core::page::entries::entries_with_hashes;
 use commands_core::prelude::*;
 use commands_core::selection::page_image::PageImage;
 

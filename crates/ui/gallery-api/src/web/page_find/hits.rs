@@ -106,6 +106,18 @@ impl Command for FindHits {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("find", |page| {
+        Ok(FindHits {
+            album: page.album()?,
+            wanted: page.get("wanted")?,
+            more: page.get("more")?,
+            view: page.get("view")?,
+            order: page.get("order")?,
+        }
+        .into())
+    })
+    .with_details()];
+
     type Reply = HitList;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -252,6 +264,14 @@ fn gone() -> Failure {
 }
 
 impl Show for HitList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply(
+        "total files months title places bounds weaker indexed model_bytes content_failure unwanted read \
+         unmatched",
+    )
+    .full_details("unreadable_words"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!(
             "{} found

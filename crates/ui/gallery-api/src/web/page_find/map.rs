@@ -163,6 +163,10 @@ impl Command for MapPlaces {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("map-places", |page| {
+        Ok(MapPlaces { album: page.album()?, limit: page.limit(100)? }.into())
+    })];
+
     type Reply = PlaceOverview;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -191,6 +195,10 @@ impl Command for MapWindow {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
+
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("map-window", |page| {
+        Ok(MapWindow { album: page.album()?, level: page.get("level")?, window: page.get("window")? }.into())
+    })];
 
     type Reply = MapMarks;
 
@@ -236,12 +244,20 @@ fn towns(atlas: &Atlas, level: u8, window: MapBox) -> Vec<MapTown> {
 }
 
 impl Show for PlaceOverview {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("places total placed unread bounds"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!("{} photos in {} places\n", self.placed, self.total).into()
     }
 }
 
 impl Show for MapMarks {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("clusters towns"))
+    }
+
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         format!("{} clusters, {} towns\n", self.clusters.len(), self.towns.len()).into()
     }

@@ -3,9 +3,7 @@
 use std::path::Path;
 use std::sync::Arc;
 
-use album_import::library::{
-    Archives, FoundWords, SentFolders, Surroundings, Withheld, WordsReader, archives_at,
-};
+use album_import::library::{Archives, FoundWords, SentFolders, Surroundings, WordsReader, archives_at};
 use album_import::{EXCLUDED, Exclusions, Import, ImportedFile, failed_file};
 use node::images::name_text::name_as_text;
 

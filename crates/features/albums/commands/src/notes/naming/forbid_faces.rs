@@ -34,6 +34,10 @@ impl Command for ForbidFaces {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("forbid-faces", |page| {
+        Ok(ForbidFaces { album: page.album()?, off: page.get("off")? }.into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -38,6 +38,10 @@ impl Command for ForgetPerson {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("forget-person", |page| {
+        Ok(ForgetPerson { album: page.album()?, person: page.get("person")? }.into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -38,6 +38,10 @@ impl Command for HidePerson {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("hide-person", |page| {
+        Ok(HidePerson { album: page.album()?, person: page.get("person")?, off: page.get("off")? }.into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -78,6 +78,15 @@ impl Command for People {
     needs_one_album!(ReadsFacts);
     completes_names_in!(image);
 
+    const FROM_PAGE: &[PageRule] = &[
+        PageRule::anywhere("people", |page| {
+            Ok(People { album: page.album()?, image: None, hidden: page.get("hidden")? }.into())
+        }),
+        PageRule::anywhere("people-in", |page| {
+            Ok(People { album: page.album()?, image: Some(page.one_image()?), hidden: false }.into())
+        }),
+    ];
+
     type Reply = PeopleList;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -148,6 +157,10 @@ fn largest_face(
 }
 
 impl Show for PeopleList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album people total faces_forbidden"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let Some(first) = self.people.first() else {
             let next = Some("\0/namePerson PERSON IMAGES".to_owned());

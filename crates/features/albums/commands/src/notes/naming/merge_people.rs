@@ -35,6 +35,10 @@ impl Command for MergePeople {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("merge-people", |page| {
+        Ok(MergePeople { album: page.album()?, people: page.get("people")? }.into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

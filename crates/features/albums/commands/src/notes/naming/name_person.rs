@@ -61,6 +61,12 @@ impl Command for NamePerson {
     completes_names_in!(names);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("name-person", |page| {
+        let (person, area) = (page.get("person")?, page.get("box")?);
+        Ok(NamePerson { album: page.album()?, person, names: Vec::new(), area, select: page.select()? }
+            .into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

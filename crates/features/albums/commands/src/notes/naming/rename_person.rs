@@ -40,6 +40,15 @@ impl Command for RenamePerson {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("rename-person", |page| {
+        Ok(RenamePerson {
+            album: page.album()?,
+            person: page.get("person")?,
+            new_name: page.get("new_name")?,
+        }
+        .into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -55,6 +55,13 @@ impl Command for SplitPerson {
     completes_names_in!(names);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("split-person", |page| {
+        let to: Option<String> = page.get("to")?;
+        let select = if to.is_some() { page.select()? } else { SelectFlags::default() };
+        Ok(SplitPerson { album: page.album()?, person: page.get("person")?, names: Vec::new(), to, select }
+            .into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

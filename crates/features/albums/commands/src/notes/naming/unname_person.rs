@@ -47,6 +47,16 @@ impl Command for UnnamePerson {
     completes_names_in!(names);
     changes_album!();
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("unname-person", |page| {
+        Ok(UnnamePerson {
+            album: page.album()?,
+            person: page.get("person")?,
+            names: Vec::new(),
+            select: page.select()?,
+        }
+        .into())
+    })];
+
     type Reply = NotedImages;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -144,6 +144,13 @@ impl Command for Stage {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("stage", |page| {
+        let act = page.required("act")?;
+        let wording = if matches!(act, StageAct::Propose { .. }) { Wording::Editor } else { Wording::Typed };
+        Ok(Stage { album: page.album()?, act, wording }.into())
+    })
+    .with_details()];
+
     type Reply = StageState;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {

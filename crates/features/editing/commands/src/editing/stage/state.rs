@@ -204,6 +204,19 @@ pub(super) async fn add_pictures(node: &Handle, id: AlbumId, state: &mut StageSt
 }
 
 impl Show for StageState {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply(
+                "album image hash is_turned term coordinator performer queue round style made result present \
+         events",
+            )
+            .visitor_details(
+                "edit_of nobody_found same_file_as edited links_of_others public_links unchanged hint",
+            )
+            .full_details("next_picture newer_picture keep_id unedited replaced lab_notes first_frame_only"),
+        )
+    }
+
     fn warning(&self) -> Option<String> {
         self.round.as_ref()?.proposed.iter().find_map(|recipe| warn_of_filter_in_text(recipe))
     }

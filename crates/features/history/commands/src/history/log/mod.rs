@@ -107,6 +107,21 @@ impl Command for Log {
     needs_one_album!(ReadsFacts);
     completes_names_in!(image, AlbumAndTrash);
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("log", |page| {
+        Ok(Log {
+            album: page.album()?,
+            limit: page.limit(50)?,
+            offset: page.get("offset")?,
+            by: page.get("by")?,
+            image: None,
+            brief: true,
+            overruled: false,
+            graph: false,
+        }
+        .into())
+    })
+    .with_details()];
+
     type Reply = History;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -254,6 +269,14 @@ fn texts_of_lost_work(album: &Album, overruled: &[OverruledWork]) -> BTreeMap<St
 }
 
 impl Show for History {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(
+            GivenKeys::of_reply("album entries offset more")
+                .visitor_details("archived_from overruled inherited")
+                .full_details("without_original merges graph"),
+        )
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let overruled: BTreeMap<_, _> = self.overruled.iter().map(|work| (&work.command, work)).collect();
         let versions: BTreeMap<_, _> =

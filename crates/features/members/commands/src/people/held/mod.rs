@@ -150,6 +150,16 @@ impl Command for Held {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("held", |page| {
+        Ok(Held {
+            album: page.album()?,
+            act: page.get_or("act", HeldAct::List)?,
+            which: page.get("which")?,
+            all: page.get("all")?,
+        }
+        .into())
+    })];
+
     type Reply = HeldList;
 
     fn access(&self) -> Access {

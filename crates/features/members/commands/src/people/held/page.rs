@@ -12,6 +12,10 @@ pub(super) const ONLY_BY_ID: &str = "a thief may have used the revoked computer,
                                      a photo which was purged there, is accepted only by its id";
 
 impl Show for HeldList {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album act held dropped"))
+    }
+
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let album = clean(&self.album);
         let words: BTreeMap<_, _> = self.overruled.iter().map(|work| (&work.command, work)).collect();

@@ -57,6 +57,9 @@ impl Command for InviteBack {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::at_home("invite-back", |page| Ok(InviteBack { user: page.get("user")? }.into()))];
+
     type Reply = InviteCode;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {

@@ -139,6 +139,15 @@ impl Command for Invite {
     const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("invite", |page| {
+        Ok(Invite {
+            album: page.album()?,
+            role: page.get_or("role", Role::Contributor.to_string())?,
+            uses: page.uses()?,
+        }
+        .into())
+    })];
+
     type Reply = InviteCode;
 
     fn album(&self) -> Option<&str> {
@@ -265,6 +274,9 @@ impl Command for CancelInvite {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    const FROM_PAGE: &[PageRule] =
+        &[PageRule::at_home("cancel-invite", |page| Ok(CancelInvite { number: page.get("number")? }.into()))];
+
     type Reply = DoneMessage;
 
     async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -362,6 +374,10 @@ impl InviteCode {
 }
 
 impl Show for InviteCode {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("code number album role expires central network uses central_away back"))
+    }
+
     /// Only the code goes to stdout, so that it can be copied; the explanation goes to stderr.
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let album = clean(&self.album);

@@ -12,11 +12,15 @@
 //!
 //! Effects of `join`: adds a place, adds a right.
 
+/// How long a join from the gallery looks for its code, and waits for an answer, in milliseconds.
+const JOIN_TIMEOUT_MS: u64 = 60_000;
+
 pub(crate) mod arriving;
 mod at_central;
 mod failures;
 mod tries;
 
+use crate::account::page_input;
 use crdt::keys::user_id;
 use messages::Progress;
 use node::invitations::exchange::{AlbumOffer, Joiner};
@@ -187,6 +191,12 @@ impl Command for Begin {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("begin", |page| {
+        let ((code, host), account) =
+            (page_input::invitation(page)?, page_input::new_account(&mut page.within("account")?)?);
+        Ok(Begin { code, host, account, timeout_ms: JOIN_TIMEOUT_MS }.into())
+    })];
+
     type Reply = Session;
 
     async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
@@ -216,6 +226,11 @@ impl Command for Join {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
+
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("join", |page| {
+        let (code, host) = page_input::invitation(page)?;
+        Ok(Join { code, host, account: None, timeout_ms: JOIN_TIMEOUT_MS }.into())
+    })];
 
     type Reply = JoinReply;
 
@@ -453,6 +468,10 @@ async fn enter_offered_album(
 }
 
 impl Show for JoinedAlbum {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("album album_id owner by role members images session already"))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let session_page = self.session.as_ref().map(|it| it.page(paint, columns));
         let (album, by) = (clean(&self.album), clean(&self.by));
@@ -481,6 +500,10 @@ impl Show for JoinedAlbum {
 }
 
 impl Show for NewAccount {
+    fn keys_for_browser(&self) -> Option<GivenKeys> {
+        Some(GivenKeys::of_reply("session"))
+    }
+
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         Page {
             // The album opens next, so no next step is suggested.

@@ -2,13 +2,13 @@
 
 use crdt::ImageView;
 
-use commands_core::prelude::*;
-use commands_core::selection::image_choice::view_of_removed;
-use commands_core::selection::page_image::PageImage;
+use crate::prelude::*;
+use crate::selection::image_choice::view_of_removed;
+use crate::selection::page_image::PageImage;
 
 /// Returns the entries with these bytes, and the names of images that have no entry. If several entries have the same
 /// bytes, the name decides.
-pub(crate) fn entries_with_hashes(
+pub fn entries_with_hashes(
     images: Vec<PageImage>,
     entries_of_hash: impl Fn(&BlobHash) -> Vec<ImageView>,
 ) -> (Vec<ImageView>, Vec<String>) {
@@ -28,7 +28,7 @@ pub(crate) fn entries_with_hashes(
 }
 
 /// The entries in the album's trash, by their files.
-pub(crate) fn removed_entries(album: &Album) -> BTreeMap<BlobHash, Vec<ImageView>> {
+pub fn removed_entries(album: &Album) -> BTreeMap<BlobHash, Vec<ImageView>> {
     let mut removed: BTreeMap<BlobHash, Vec<ImageView>> = BTreeMap::new();
     for view in album.gone() {
         removed.entry(view.image.hash).or_default().push(view_of_removed(&view));
