@@ -29,7 +29,7 @@
 
 pub(crate) mod answers;
 mod browser;
-mod moving;
+pub(crate) mod moving;
 mod phone;
 pub(crate) mod play;
 pub(crate) mod stage;

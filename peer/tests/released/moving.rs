@@ -176,3 +176,11 @@ fn adopt_ledger(file: &Path) {
     let checksum = crc32fast::hash(head.as_bytes());
     fs::write(file, format!("{checksum:08x} {head}\n{changes}")).unwrap();
 }
+
+/// The space, the key and the value of each small value in a home's database.
+pub(crate) fn stored_rows(home: &Path) -> Vec<(String, Vec<u8>, Vec<u8>)> {
+    let db = Connection::open(home.join(store::backup::DATABASE)).unwrap();
+    let mut query = db.prepare("SELECT space, key, value FROM kv").unwrap();
+    let rows = query.query_map([], |row| row.try_into()).unwrap();
+    rows.map(Result::unwrap).collect()
+}

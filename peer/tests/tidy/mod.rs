@@ -8,6 +8,7 @@ mod floors;
 mod groups;
 mod page_list;
 mod requests;
+mod spaces;
 mod ways_back;
 mod wording;
 

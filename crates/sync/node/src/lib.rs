@@ -81,6 +81,7 @@ pub mod overruled;
 pub mod photos;
 pub mod purge;
 pub mod run;
+pub mod space;
 pub mod stacks;
 pub mod stage;
 mod startup;

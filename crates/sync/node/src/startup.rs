@@ -122,7 +122,7 @@ async fn start_node(
     // 2. Build the node.
     let watchdog_pace = config.watchdog;
     let unused_central = settle_centrals(&db, &mut config, account.as_ref(), choices)?;
-    let is_logged_out = db.get("node", b"logged-out").ok().flatten().is_some();
+    let is_logged_out = crate::account::signing_in::LOGGED_OUT.value(&db).is_some();
     let seed = random_bytes();
     let features = Features::load(&features, &home, &db);
     let parts =

@@ -7,14 +7,13 @@
 //! ```
 
 use crdt::id::HeaderHash;
+use node::run::ARRIVAL_TIMES;
 use store::Db;
 
 use crate::prelude::*;
 
 /// For up to this many ops the times of arrival are read one by one; for more, all times of the album are read at once.
 const ARRIVALS_ONE_BY_ONE: usize = 64;
-/// The part of the database that has the times.
-const ARRIVALS_SPACE: &str = "seen";
 
 /// Times in RFC 3339, by the id of the op in hex.
 type TimesByOp = BTreeMap<String, String>;
@@ -45,25 +44,19 @@ pub fn arrival_times(db: &Db, album: AlbumId, ops: Vec<String>) -> TimesByOp {
 
 fn read_one_by_one(db: &Db, album: AlbumId, ops: Vec<String>) -> TimesByOp {
     let times = ops.into_iter().filter_map(|op| {
-        let key = [album.0, HeaderHash::from_hex(&op)?.0].concat();
-        let value = db.get(ARRIVALS_SPACE, &key).ok().flatten()?;
-        Some((op, parse_time(&value)?))
+        let time = ARRIVAL_TIMES.get(db, &(album, HeaderHash::from_hex(&op)?))?;
+        Some((op, parse_time(time)))
     });
     times.collect()
 }
 
 fn read_all(db: &Db, album: AlbumId) -> TimesByOp {
-    let all_arrivals = db.scan(ARRIVALS_SPACE, &album.0).unwrap_or_default();
-    let times = all_arrivals.into_iter().filter_map(|(key, value)| {
-        // This skips the key that is the album's id alone, under which `history/seen.rs` notes something else.
-        let hash: [u8; 32] = key.get(32..)?.try_into().ok()?;
-        Some((HeaderHash(hash).hex(), parse_time(&value)?))
-    });
-    times.collect()
+    let all_arrivals = ARRIVAL_TIMES.scan(db, &album).into_iter();
+    all_arrivals.map(|((_, op), time)| (op.hex(), parse_time(time))).collect()
 }
 
-fn parse_time(value: &[u8]) -> Option<String> {
-    value.first_chunk().map(|ms| rfc3339(u64::from_le_bytes(*ms)))
+fn parse_time(ms: [u8; 8]) -> String {
+    rfc3339(u64::from_le_bytes(ms))
 }
 
 /// The time of an entry as lists show it: `2026-11-21 08:30`, with a ~ before it if it is the time of arrival, else with a

@@ -14,11 +14,15 @@ use crdt::history::{Command, Deed};
 use crdt::id::{ActorId, HeaderHash};
 use crdt::note::Field;
 use crdt::story::HistoryNames;
-use node::albums::SUMMARIES_SPACE;
+use node::space::{IfUnreadable, Space};
 
 use crate::changes::effects::Effect;
 use crate::changes::history_reader::HistoryReader;
 use crate::prelude::*;
+
+/// What each large command did.
+pub const SUMMARIES: Space<(AlbumId, CommandId), Summary> =
+    Space::json("summaries", IfUnreadable::Remade).per_album();
 
 /// A command with fewer ops (signed edits of up to 256 facts) is read in less than a millisecond.
 const OPS_MIN: usize = 8;
@@ -68,8 +72,7 @@ pub(super) fn read_effects(
     if command.op_count() < OPS_MIN {
         return None;
     }
-    let stored = node.db().get(SUMMARIES_SPACE, &key_of(album.id(), command.id)).ok()??;
-    let mut summary: Summary = serde_json::from_slice(&stored).ok()?;
+    let mut summary = SUMMARIES.get(node.db(), &(album.id(), command.id))?;
     if summary.op_count != command.op_count() || has_purged_notes(album, &summary.effects) {
         return None;
     }
@@ -109,9 +112,8 @@ pub async fn store(node: &Handle, album: AlbumId, summaries: Vec<(CommandId, Sum
             return;
         }
         for (command, summary) in summaries {
-            let value = serde_json::to_vec(&summary).expect("plain data has a JSON text");
-            if value.len() <= store::VALUE_BYTES_MAX {
-                node.put(SUMMARIES_SPACE, &key_of(album, command), value);
+            if let Some(write) = SUMMARIES.put_if_it_fits(&(album, command), &summary) {
+                node.queue(write);
             }
         }
     })
@@ -130,8 +132,4 @@ pub(crate) async fn summarise(node: &Handle, id: AlbumId, command_id: CommandId)
     };
     let summaries = node.read_snapshot(read_summaries).await?;
     store(node, id, summaries.unwrap_or_default()).await
-}
-
-fn key_of(album: AlbumId, command: CommandId) -> Vec<u8> {
-    [album.0, command.0].concat()
 }

@@ -3,11 +3,26 @@
 use std::sync::Arc;
 
 use commands_core::command::{Entry, FeatureEntry, Group};
+use node::feature::StoredValues;
 
 use crate::{albums, copying, dates, images, notes};
 
 pub static FEATURE: FeatureEntry = FeatureEntry {
-    in_node: &[|_, _| Arc::new(album_import::poster::Previews)],
+    in_node: &[
+        |_, _| {
+            Arc::new(StoredValues(&[
+                &crate::albums::heir_warning::STAYING,
+                &crate::albums::succession_notes::NAMED_MEMBERS,
+                &crate::copying::undoing::MOVES,
+                &crate::images::export_tree::memory::MEMORIES,
+                &crate::images::watched_notes::DONE,
+                &crate::images::watched_notes::NO_PICTURES,
+                &crate::images::watched_notes::OUTCOMES,
+                &crate::images::writing::delivery::DELIVERED,
+            ]))
+        },
+        |_, _| Arc::new(album_import::poster::Previews),
+    ],
     commands: &[
         Entry::command::<albums::list::List>(Group::Album),
         Entry::typed::<albums::create_album::Arguments>("create-album", Group::Album),

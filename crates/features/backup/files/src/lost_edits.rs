@@ -5,8 +5,9 @@ use std::time::Duration;
 
 use crdt::id::{AlbumId, HeaderHash};
 use messages::{Code, Failure};
-use store::backup::{LINEAGE, NewBackup};
-use store::{Db, Hash, Write};
+use node::common::stored::LINEAGE;
+use store::backup::NewBackup;
+use store::{Db, Hash};
 
 use crate::explain;
 use node::albums::{has_quit, was_ever_quit};
@@ -19,12 +20,11 @@ const POLL_INTERVAL: Duration = Duration::from_millis(20);
 
 /// Gives the database a lineage if it has none, by which a later backup sees that it is still the same one. Blocks.
 pub(super) fn begin_lineage(db: &Db) {
-    let (space, key) = LINEAGE;
-    if matches!(db.get(space, key), Ok(None)) {
+    if matches!(LINEAGE.try_value(db), Ok(None)) {
         let value = node::random_bytes::<16>().to_vec();
 
         // A backup has to work also if the home's disk is full.
-        let _ = db.commit_wait(vec![Write::Put { space, key: key.to_vec(), value }]);
+        let _ = db.commit_wait(vec![LINEAGE.set(&value)]);
     }
 }
 

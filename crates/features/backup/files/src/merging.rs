@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use crdt::Album;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
-use crdt::keys::Revocation;
 use messages::{Code, Failure, Progress};
 use store::Hash;
 use store::backup::{Backup, FileState};
@@ -19,7 +18,7 @@ use crate::giving_back::{DAMAGED_IN_BACKUP, give_back, missed_files};
 use crate::restore::{RestoreReport, not_empty, open_backup};
 use crate::{ACCOUNT, LackingImage, SETTINGS, history, lost_edits, other_files, people};
 use node::ProgressSender;
-use node::access::shut_out::OWN_REVOCATIONS_SPACE;
+use node::access::shut_out::OWN_REVOCATIONS;
 use node::account::Account;
 use node::albums::own;
 use node::albums::own::Note;
@@ -73,12 +72,9 @@ impl Merge {
                 damaged.push(SETTINGS.to_owned());
             }
 
-            let stored = backup.values_in(OWN_REVOCATIONS_SPACE);
-            let revocations: Vec<Revocation> =
-                stored.iter().filter_map(|json| serde_json::from_slice(json).ok()).collect();
+            let revocations = OWN_REVOCATIONS.values_in(&backup);
 
-            let stored = backup.values_in(kept::SPACE);
-            let boxes = stored.iter().filter_map(|json| serde_json::from_slice(json).ok()).collect();
+            let boxes = kept::KEPT_BOXES.values_in(&backup).into_iter().flatten().collect();
 
             let merge = Merge {
                 device: theirs.certificate.device,

@@ -4,6 +4,7 @@ use std::path::Path;
 use std::time::Duration;
 
 use crdt::id::{AlbumId, PublicKey};
+use node::common::known_device::KNOWN_DEVICES;
 use store::{Db, Home};
 
 use node::access::shut_out::{Recipients, ShutOut};
@@ -32,8 +33,7 @@ fn add_recipients(path: &Path, recipients: &mut Recipients) -> Option<()> {
     let own = Account::load(&home).ok()??.certificate;
     let shut_out = ShutOut::load(&db).ok()?;
 
-    let known = db.scan("devices", b"").ok()?.into_iter();
-    let known = known.filter_map(|(_, json)| serde_json::from_slice::<KnownDevice>(&json).ok());
+    let known = KNOWN_DEVICES.try_scan(&db, &()).ok()?.into_iter().map(|(_, known)| known);
     let mut computers: Vec<KnownDevice> = known.filter(|known| known.certificate.root == own.root).collect();
     computers.retain(|known| known.certificate != own && !shut_out.has_revocation(&known.certificate));
 

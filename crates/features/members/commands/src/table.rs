@@ -1,11 +1,20 @@
 //! All that this crate adds to the program.
 
+use std::sync::Arc;
+
 use commands_core::command::{Entry, FeatureEntry, Group};
+use node::feature::StoredValues;
 
 use crate::{account, people};
 
 pub static FEATURE: FeatureEntry = FeatureEntry {
-    in_node: &[],
+    in_node: &[|_, _| {
+        Arc::new(StoredValues(&[
+            &crate::account::revoking_household::ACCOUNTS_LEFT,
+            &crate::people::held::DROPPED,
+            &crate::people::join::tries::TRIES,
+        ]))
+    }],
     commands: &[
         Entry::command::<account::register::Register>(Group::Account),
         Entry::request::<account::new_name::CheckNewName>(),

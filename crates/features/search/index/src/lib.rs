@@ -25,6 +25,7 @@ use crdt::id::BlobHash;
 use messages::Failure;
 use node::feature::{BoxFuture, Feature, NodeEvent, PeerRequest, Task};
 use node::run::Node;
+use node::space::AnySpace;
 use platform::tasks::boxed;
 use siglip::Model;
 use store::Home;
@@ -63,6 +64,10 @@ impl Finding {
 impl Feature for Finding {
     fn name(&self) -> &'static str {
         "search"
+    }
+
+    fn spaces(&self) -> &'static [&'static dyn AnySpace] {
+        &[&crate::sharing::sample::CHEATS, &crate::sharing::sample::UNTOLD]
     }
 
     fn tasks(&self) -> Vec<Task> {

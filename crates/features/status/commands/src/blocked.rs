@@ -4,6 +4,7 @@
 //! The node has two lists: blocked users, in `node.gate`, which decides who may connect; and blocked devices. Both are also
 //! stored in its database.
 
+use node::access::blocked_devices::{BLOCKED_DEVICES, BLOCKED_USERS};
 use store::Write;
 
 use commands_core::prelude::*;
@@ -129,18 +130,11 @@ fn find_devices(node: &Node, is_meant: impl Fn(&PublicKey, &UserId) -> bool) -> 
 /// Returns the write that keeps this over a restart.
 fn set_user_blocked(node: &mut Node, user: UserId, is_blocked: bool) -> Write {
     node.gate.set_user_blocked(user, is_blocked);
-    entry_write("blocked-users", user.0.to_vec(), is_blocked)
+    if is_blocked { BLOCKED_USERS.mark(&user) } else { BLOCKED_USERS.delete(&user) }
 }
 
 /// Returns the write that keeps this over a restart.
 fn set_device_blocked(node: &mut Node, device: PublicKey, is_blocked: bool) -> Write {
     node::set_device_blocked(node, device, is_blocked);
-    entry_write("blocked", device.0.to_vec(), is_blocked)
-}
-
-fn entry_write(space: &'static str, key: Vec<u8>, is_there: bool) -> Write {
-    match is_there {
-        true => Write::Put { space, key, value: Vec::new() },
-        false => Write::Delete { space, key },
-    }
+    if is_blocked { BLOCKED_DEVICES.mark(&device) } else { BLOCKED_DEVICES.delete(&device) }
 }

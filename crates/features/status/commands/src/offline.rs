@@ -3,9 +3,10 @@
 //! Effects of `offline`: none.
 
 use commands_core::prelude::*;
+use node::space::{IfUnreadable, Single, Space};
 
-const MARKS_SPACE: &str = "node";
-const MARKS_KEY: &[u8] = b"offline-since";
+pub(crate) const OFFLINE_SINCE: Single<Marks> =
+    Space::json("node", IfUnreadable::Absent).under(b"offline-since");
 const POLL_INTERVAL: Duration = Duration::from_millis(10);
 
 /// Stop all syncing until you go online again
@@ -28,7 +29,7 @@ pub(super) struct Mark {
 }
 
 /// By the album's id in hex.
-pub(super) type Marks = BTreeMap<String, Mark>;
+pub(crate) type Marks = BTreeMap<String, Mark>;
 
 impl Typed for Offline {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
@@ -52,7 +53,7 @@ impl Command for Offline {
         }
 
         let marks = node.read_snapshot(marks_now).await?;
-        node.keep_json(MARKS_SPACE, MARKS_KEY, &marks).await?;
+        node.commit(OFFLINE_SINCE.set(&marks)).await?;
         node.set_offline(true).await?;
 
         // The next edit must not slip out over a link that is still closing.
@@ -75,8 +76,8 @@ fn marks_now(node: &Snapshot) -> Marks {
 /// They only serve a report, so marks that cannot be read count as none.
 pub(super) async fn stored_marks(node: &Handle) -> Result<Marks> {
     let db = node.with(|node| node.db().clone()).await?;
-    let stored = blocking(move || db.get(MARKS_SPACE, MARKS_KEY).ok().flatten()).await;
-    Ok(stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
+    let stored = blocking(move || OFFLINE_SINCE.value(&db)).await;
+    Ok(stored.unwrap_or_default())
 }
 
 /// The page, beginning with a notice if this peer is offline.

@@ -1,6 +1,9 @@
 //! All that this crate adds to the program.
 
+use std::sync::Arc;
+
 use commands_core::command::{Entry, FeatureEntry, Group};
+use node::feature::StoredValues;
 
 use crate::{
     block, central, complete, config, demo_peer, doctor, fsck, health, household, meanings, net, notices,
@@ -8,7 +11,13 @@ use crate::{
 };
 
 pub static FEATURE: FeatureEntry = FeatureEntry {
-    in_node: &[],
+    in_node: &[|_, _| {
+        Arc::new(StoredValues(&[
+            &crate::notices::SWITCHES,
+            &crate::notices::alarms::ALARMS,
+            &crate::offline::OFFLINE_SINCE,
+        ]))
+    }],
     commands: &[
         Entry::request::<send_to_vaults::SendToVaults>(),
         Entry::command::<peers::Peers>(Group::System),

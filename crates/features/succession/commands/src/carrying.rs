@@ -3,19 +3,21 @@
 use crdt::carry::{Carrying, Scope};
 use crdt::op::Op;
 use engine::{OWNERS_QUIT_LINE, QUIT_LINE};
+use node::space::{IfUnreadable, Space};
 
 use crate::{late_purges, removals};
 use commands_core::admission::{Way, admit_edit};
 use commands_core::prelude::*;
 
 /// The database's space for the [`Mark`] of each archive.
-const SPACE: &str = "succession-carried";
+pub(crate) const CARRIED: Space<AlbumId, Option<Mark>> =
+    Space::json("succession-carried", IfUnreadable::Remade);
 /// Most plans of one call. Two are written as a rule, but the old album may keep changing.
 const PLANS_MAX: usize = 4;
 
 /// The user's own changes were carried as far as this.
 #[derive(Clone, Copy, PartialEq, Serialize, Deserialize)]
-struct Mark {
+pub(crate) struct Mark {
     to: AlbumId,
     /// The user's role there. With a higher one more may be carried.
     role: Role,
@@ -50,7 +52,7 @@ pub(super) async fn carry(node: &Handle, from: AlbumId, to: AlbumId, scope: Scop
         }
         let edit = admit_edit(node, &Way::Within, edit).await?;
         if Box::pin(edit.write(node)).await?.is_none() {
-            node.keep_json(SPACE, &from.0, &mark).await?;
+            node.commit(CARRIED.put(&from, &mark)).await?;
             break;
         }
         carried += photos;
@@ -64,7 +66,7 @@ async fn forget_other_marks(node: &Handle, from: AlbumId, to: AlbumId) -> Result
     let archives = node.with(move |node| node.archives_of(to)).await?;
 
     for other in archives.into_iter().filter(|archive| *archive != from) {
-        node.keep_json(SPACE, &other.0, &None::<Mark>).await?;
+        node.commit(CARRIED.put(&other, &None)).await?;
     }
     Ok(())
 }
@@ -72,11 +74,11 @@ async fn forget_other_marks(node: &Handle, from: AlbumId, to: AlbumId) -> Result
 /// Carries the user's own changes, if the archive has got any since the last time.
 pub(super) async fn carry_late_changes(node: &Handle, archive: AlbumId, followed: AlbumId) -> Result<()> {
     let read_marks = move |node: &mut Node| -> Result<(Option<Mark>, Mark)> {
-        let stored = node.db().get(SPACE, &archive.0).ok().flatten();
+        let stored = CARRIED.get(node.db(), &archive).flatten();
         let role = node.my_role(album_here(node, followed)?);
         let now = Mark { to: followed, role, received: album_here(node, archive)?.received() };
 
-        Ok((stored.and_then(|json| serde_json::from_slice(&json).ok()), now))
+        Ok((stored, now))
     };
     let (last, now) = node.with(read_marks).await??;
     if last == Some(now) {
@@ -90,7 +92,7 @@ pub(super) async fn carry_late_changes(node: &Handle, archive: AlbumId, followed
                 .map(|old| old.ops_after(last.received as usize).any(|op| concerns_user(node, old, &op)))
         };
         if !node.read_snapshot(is_due).await?? {
-            return node.keep_json(SPACE, &archive.0, &now).await;
+            return node.commit(CARRIED.put(&archive, &Some(now))).await;
         }
     }
 

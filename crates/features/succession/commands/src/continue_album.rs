@@ -7,11 +7,12 @@ use crdt::carry::Scope;
 use crdt::succession::Unfit;
 use messages::ELSEWHERE;
 use messages::Progress;
+use node::space::{IfUnreadable, Space};
 use node::succession;
 use tokio::time::{Instant, sleep};
 
 use crate::{carrying, exchange, keeper, names_of};
-use albums_commands::albums::succession_notes::NAMED_SPACE;
+use albums_commands::albums::succession_notes::NAMED_MEMBERS;
 use commands_core::common::named::{albums_in_use, find_member};
 use commands_core::prelude::*;
 use commands_core::selection::twins::LaterTwins;
@@ -21,7 +22,8 @@ use vaults_commands::reading_first::read_vaults;
 /// How long the members who are online get to follow a hand-over, before a node that runs for this command alone may end.
 const FOLLOW_WAIT: Duration = Duration::from_secs(3);
 /// The database's space for the names after `--without`, by old album, until the command has finished.
-const WITHOUT_SPACE: &str = "succession-without";
+pub(crate) const WITHOUT: Space<AlbumId, BTreeSet<String>> =
+    Space::json("succession-without", IfUnreadable::Absent);
 
 /// Take over an album after a handover, or if its owner is gone
 ///
@@ -100,7 +102,7 @@ impl Command for ContinueAlbum {
         for id in candidates.iter().copied().filter(|_| !self.without.is_empty()) {
             let mut names = node.with(move |node| unfinished_without(node, id)).await??;
             names.extend(self.without.iter().cloned());
-            node.keep_json(WITHOUT_SPACE, &id.0, &names).await?;
+            node.commit(WITHOUT.put(&id, &names)).await?;
         }
 
         // A hand-over, a removal or the last photos may be waiting at a member or in a vault.
@@ -125,7 +127,7 @@ impl Command for ContinueAlbum {
         }
 
         if reply.failed.is_empty() {
-            node.with(move |node| candidates.iter().for_each(|id| node.delete(WITHOUT_SPACE, &id.0))).await?;
+            node.with(move |node| candidates.iter().for_each(|id| node.queue(WITHOUT.delete(id)))).await?;
         }
 
         let deadline = Instant::now() + FOLLOW_WAIT;
@@ -325,8 +327,8 @@ fn write_members(
 
 /// The names after `--without` of the runs that have not finished with this album.
 fn unfinished_without(node: &Snapshot, old: AlbumId) -> Result<BTreeSet<String>> {
-    let stored = node.db().get(WITHOUT_SPACE, &old.0).map_err(node::explain_read_error)?;
-    Ok(stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
+    let stored = WITHOUT.try_get(node.db(), &old).map_err(node::explain_read_error)?;
+    Ok(stored.unwrap_or_default())
 }
 
 /// Adds the members whom such a run was to leave out. A name that means no other member is skipped, or a slip would fail for ever.
@@ -366,7 +368,7 @@ fn report(node: &Node, old: AlbumId, new: AlbumId) -> Result<ContinuedAlbum> {
     let mut missing = BTreeSet::from_iter(old.members_missing_in(successor));
     missing.extend(node.engine.members_left_behind(old, successor));
     let missing = Vec::from_iter(missing);
-    node.put_json(NAMED_SPACE, &new.0, &[&removed[..], &missing[..]].concat());
+    node.queue(NAMED_MEMBERS.put(&new, &[&removed[..], &missing[..]].concat()));
 
     let left_out = names_of(node, &missing);
     let mut vaults = Vec::new();

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use commands_core::command::{Entry, FeatureEntry, Group};
 use node::feature::{Feature, Task};
+use node::space::AnySpace;
 
 use crate::{continue_album, enter_album, follow_albums, hand_over, set_role, successions};
 
@@ -26,6 +27,10 @@ struct Successions;
 impl Feature for Successions {
     fn name(&self) -> &'static str {
         "succession"
+    }
+
+    fn spaces(&self) -> &'static [&'static dyn AnySpace] {
+        &[&crate::carrying::CARRIED, &crate::continue_album::WITHOUT]
     }
 
     fn tasks(&self) -> Vec<Task> {

@@ -4,6 +4,7 @@ use std::sync::Arc;
 
 use crdt::id::VaultId;
 use node::custody::Custody;
+use node::space::{IfUnreadable, Marks, Space};
 use remote::Place;
 use tokio::time::{Instant, timeout_at};
 use vault_format::continuing;
@@ -14,7 +15,7 @@ use commands_core::arguments::offered_line::offered_line;
 use commands_core::prelude::*;
 
 /// The database's space of the successors whose members this computer has told of the vaults.
-const TOLD_SPACE: &str = "vaults-continued";
+pub(crate) const TOLD: Marks<AlbumId> = Space::marks("vaults-continued", IfUnreadable::Absent);
 /// How long a command waits for the vaults of offered successors. They go on being read after that.
 const OFFERED_WAIT: Duration = Duration::from_secs(20);
 
@@ -59,7 +60,7 @@ pub async fn tell_members(node: &Handle, archive: AlbumId, followed: AlbumId) ->
         let (old, new) = (album_here(node, archive)?, album_here(node, followed)?);
         let maker =
             new.genesis_op().and_then(|op| op.header.intro.as_ref().map(|intro| intro.certificate().device));
-        let is_told = matches!(node.db().get(TOLD_SPACE, &followed.0), Ok(Some(_)));
+        let is_told = TOLD.has(node.db(), &followed);
         if is_told || new.continues() != Some(archive) || maker != node.device() {
             return Ok(None);
         }
@@ -70,7 +71,7 @@ pub async fn tell_members(node: &Handle, archive: AlbumId, followed: AlbumId) ->
 
     if let Some(durable) = node.with(write).await?? {
         wait_until_stored(durable).await?;
-        node.keep_json(TOLD_SPACE, &followed.0, &true).await?;
+        node.commit(TOLD.mark(&followed)).await?;
     }
     vault_sync::refresh(node).await
 }

@@ -5,6 +5,7 @@ use std::sync::Arc;
 use commands_core::command::{Entry, FeatureEntry, Group};
 use commands_core::prelude::*;
 use node::feature::{BoxFuture, Feature, Task};
+use node::space::AnySpace;
 
 use crate::{add_library, add_vault, for_household, list_vaults, rehearse, remove_vault, trust_vault};
 
@@ -29,6 +30,10 @@ struct VaultUpkeep;
 impl Feature for VaultUpkeep {
     fn name(&self) -> &'static str {
         "vault upkeep"
+    }
+
+    fn spaces(&self) -> &'static [&'static dyn AnySpace] {
+        &[&crate::continued::TOLD]
     }
 
     fn tasks(&self) -> Vec<Task> {

@@ -5,7 +5,9 @@ use std::time::Duration;
 
 use crate::HasVaults as _;
 use crdt::id::Digest;
+use crdt::id::VaultId;
 use messages::{Code, Failure};
+use node::space::{IfUnreadable, Space};
 use serde::{Deserialize, Serialize};
 
 use crate::account_file::{AccountFile, BYTES_MAX, SettingValues, list_paths};
@@ -17,7 +19,8 @@ use node::run::{Handle, Node, clock_ms};
 use remote::Place;
 
 /// The database's space of the [`LastTry`] of each library on a server.
-pub(super) const SPACE: &str = "vault-account-files";
+pub(crate) const LAST_TRIES: Space<VaultId, LastTry> =
+    Space::json("vault-account-files", IfUnreadable::Remade);
 /// How long a server is left alone after a try that has worked, and after one that has failed.
 const SERVER_PAUSE_MS: u64 = 24 * 60 * 60_000;
 const SERVER_RETRY_MS: u64 = 30 * 60_000;
@@ -33,7 +36,7 @@ pub struct HomeSettings {
 
 /// Each shell command starts a node, and must not ask a server again.
 #[derive(Serialize, Deserialize)]
-struct LastTry {
+pub(crate) struct LastTry {
     header: Digest,
     at: u64,
     pause_ms: u64,
@@ -103,8 +106,8 @@ impl Library {
         }
 
         let (id, header) = (self.id, file.header(&account));
-        let stored = handle.with(move |node| node.db().get(SPACE, &id.0).ok().flatten()).await?;
-        let last = stored.and_then(|json| serde_json::from_slice::<LastTry>(&json).ok());
+        let last = handle.with(move |node| LAST_TRIES.get(node.db(), &id)).await?;
+
         let is_recent =
             last.is_some_and(|last| last.header == header && clock_ms().abs_diff(last.at) < last.pause_ms);
         if is_recent && effort == Effort::IfDue {
@@ -113,7 +116,7 @@ impl Library {
 
         let result = self.write_account_file(&account, file).await;
         let pause_ms = if result.is_ok() { SERVER_PAUSE_MS } else { SERVER_RETRY_MS };
-        handle.keep_json(SPACE, &id.0, &LastTry { header, at: clock_ms(), pause_ms }).await?;
+        handle.commit(LAST_TRIES.put(&id, &LastTry { header, at: clock_ms(), pause_ms })).await?;
         result
     }
 

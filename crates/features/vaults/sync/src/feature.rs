@@ -7,6 +7,7 @@ use crdt::Album;
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, BlobHash, Incarnation, UserId};
 use engine::Freeing;
+use node::space::AnySpace;
 use platform::tasks::boxed;
 use store::{Db, Home};
 use vault_format::Survey;
@@ -32,6 +33,18 @@ impl HasVaults for Handle {
 impl Feature for Vaults {
     fn name(&self) -> &'static str {
         "vaults"
+    }
+
+    fn spaces(&self) -> &'static [&'static dyn AnySpace] {
+        &[
+            &crate::CHOICES,
+            &crate::account_upkeep::LAST_TRIES,
+            &crate::invitees::WAITING,
+            &crate::library::LIBRARIES,
+            &crate::log::FILES,
+            &crate::own_albums::SEARCHES,
+            &crate::unlogged::UNLOGGED,
+        ]
     }
 
     fn tasks(&self) -> Vec<Task> {

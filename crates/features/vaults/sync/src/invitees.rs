@@ -11,6 +11,7 @@ use crdt::id::{AlbumId, UserId};
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use node::invitations::links::{InviteLink, LinkState, links_of};
+use node::space::{IfUnreadable, Space};
 use store::Write;
 
 use crate::visiting::State;
@@ -19,16 +20,15 @@ use node::common::blocking;
 use node::invitations::answer::grant_durably;
 use node::run::{Handle, Origin, clock_ms};
 
-/// The database's space of the facts that wait for the user's admission.
-const WAITING: &str = "vault-waiting";
+/// The facts that wait for the user's admission, in their order.
+pub(crate) const WAITING: Space<(AlbumId, Vec<u8>), String> =
+    Space::plain("vault-waiting", IfUnreadable::Absent);
 
 /// Keeps facts durably until the user is let in.
 pub(crate) async fn keep_until_admitted(handle: &Handle, album: AlbumId, facts: Vec<Fact>) -> Result<()> {
-    let prefix = [&album.0[..], &clock_ms().to_be_bytes(), &node::random_bytes::<4>()].concat();
-    let put = |(fact, at): (&Fact, u32)| Write::Put {
-        space: WAITING,
-        key: [&prefix[..], &at.to_be_bytes()].concat(),
-        value: fact.to_text().into_bytes(),
+    let prefix = [&clock_ms().to_be_bytes()[..], &node::random_bytes::<4>()].concat();
+    let put = |(fact, at): (&Fact, u32)| {
+        WAITING.put(&(album, [&prefix[..], &at.to_be_bytes()].concat()), &fact.to_text())
     };
     commit(handle, facts.iter().zip(0..).map(put).collect()).await?;
     // The admission may have come meanwhile.
@@ -94,8 +94,11 @@ impl Vault {
         let id = self.album;
         let written = self.handle.with(move |node| {
             let album = node.engine.album(&id).filter(|album| node.my_role(album) >= Role::Contributor)?;
-            let (keys, texts): (Vec<_>, Vec<_>) = node.db().scan(WAITING, &id.0).ok().filter(|it| !it.is_empty())?.into_iter().unzip();
-            let mut facts: Vec<Fact> = texts.iter().filter_map(|text| Fact::read(std::str::from_utf8(text).ok()?).ok()).collect();
+            let (keys, texts): (Vec<_>, Vec<_>) = WAITING.scan(node.db(), &id).into_iter().unzip();
+            if keys.is_empty() {
+                return None;
+            }
+            let mut facts: Vec<Fact> = texts.iter().filter_map(|text| Fact::read(text).ok()).collect();
             // A file may have been given twice, and a crash may have come between this edit and the deleting.
             let mut seen = BTreeSet::new();
             facts.retain(|fact| !matches!(fact, Fact::Image(it) if album.names_blob(&it.hash) || !seen.insert(it.hash)));
@@ -109,8 +112,7 @@ impl Vault {
             && let Ok(stored) = durable.await
         {
             stored?;
-            commit(&self.handle, keys.into_iter().map(|key| Write::Delete { space: WAITING, key }).collect())
-                .await?;
+            commit(&self.handle, keys.iter().map(|key| WAITING.delete(key)).collect()).await?;
         }
         Ok(())
     }

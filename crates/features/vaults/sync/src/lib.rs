@@ -60,6 +60,8 @@ use crdt::id::{AlbumId, VaultId};
 use crdt::keys::KeyPair;
 use engine::{Engine, VaultStock};
 use messages::Failure;
+use node::space::{AnySpace as _, Plain as _};
+use node::space::{IfUnreadable, Space};
 use parking_lot::Mutex;
 use tokio_util::task::AbortOnDropHandle;
 
@@ -88,10 +90,10 @@ use settings::Settings;
 use storage::Storage;
 
 type Result<T, E = Failure> = std::result::Result<T, E>;
-type Key = (AlbumId, VaultId);
+pub(crate) type Key = (AlbumId, VaultId);
 
-/// The database's space of the [`Choices`].
-const CHOICES: &str = "vaults";
+/// What this home remembers of each vault.
+pub(crate) const CHOICES: Space<Key, Choices> = Space::json("vaults", IfUnreadable::Absent);
 /// Time between two looks at the albums in memory.
 const TICK: Duration = Duration::from_millis(500);
 
@@ -134,28 +136,14 @@ impl Drop for LentRoot {
     }
 }
 
-fn key_bytes((album, vault): Key) -> Vec<u8> {
-    [&album.0[..], &vault.0].concat()
-}
-
-fn parse_key(bytes: &[u8]) -> Option<Key> {
-    let (album, vault) = bytes.split_first_chunk()?;
-    Some((AlbumId(*album), VaultId(vault.try_into().ok()?)))
-}
-
 impl Vaults {
     pub fn load(db: &store::Db) -> Self {
-        let stored_choices = db.scan(CHOICES, b"").unwrap_or_default().into_iter();
-        let choices = stored_choices
-            .filter_map(|(key, value)| Some((parse_key(&key)?, serde_json::from_slice(&value).ok()?)));
-
-        let stored_libraries = db.scan(library::SPACE, b"").unwrap_or_default().into_iter();
-        let libraries =
-            stored_libraries.filter_map(|(_, json)| serde_json::from_slice::<Library>(&json).ok());
+        let choices = CHOICES.scan(db, &()).into_iter();
+        let libraries = library::LIBRARIES.scan(db, &()).into_iter();
 
         let shared = Shared {
             choices: choices.collect(),
-            libraries: libraries.map(|library| (library.id, library)).collect(),
+            libraries: libraries.collect(),
             searches: own_albums::Searches::load(db),
             ..Shared::default()
         };
@@ -175,10 +163,11 @@ impl Vaults {
             libraries.iter().all(|library| !library.place.address.contains(&vault.place().address))
         };
         let own_keys: Vec<Vec<u8>> =
-            self.all().into_iter().filter(is_own).map(|vault| key_bytes(vault.key())).collect();
+            self.all().into_iter().filter(is_own).map(|vault| vault.key().to_stored()).collect();
 
         move |space: &str, key: &[u8]| {
-            space == library::SPACE || (space == CHOICES && own_keys.iter().all(|own| own != key))
+            space == library::LIBRARIES.name()
+                || (space == CHOICES.name() && own_keys.iter().all(|own| own != key))
         }
     }
 
@@ -332,7 +321,7 @@ pub async fn refresh(handle: &Handle) -> Result<()> {
 
         // These are queued at once, so that no visit can store a former vault's mark before the continued vault's place.
         for key in &handed_on {
-            node.put_json(CHOICES, &key_bytes(*key), &handle.vaults().choices(*key));
+            node.queue(CHOICES.put(key, &handle.vaults().choices(*key)));
         }
 
         let (now, current_album) = (node.now(), node.current_album);
@@ -367,7 +356,7 @@ async fn store_choices(handle: &Handle, key: Key) -> Result<()> {
     let storing = handle.vaults().shared.lock().storing.clone();
     let _turn = storing.lock().await;
 
-    handle.keep_json(CHOICES, &key_bytes(key), &handle.vaults().choices(key)).await
+    handle.commit(CHOICES.put(&key, &handle.vaults().choices(key))).await
 }
 
 /// Starts the vaults. They run until the returned task is dropped.

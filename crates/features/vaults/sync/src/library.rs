@@ -5,18 +5,18 @@
 use crate::HasVaults as _;
 use crdt::id::{AlbumId, VaultId};
 use messages::{Code, Failure};
+use node::space::{IfUnreadable, Space};
 use serde::{Deserialize, Serialize};
 use vault_format::{LibraryMarker, Marker};
 
 use crate::files::get;
 use crate::opening::try_full_pack;
 use crate::{Result, Vault, refresh, spare_settings};
-use node::common::blocking;
 use node::run::Handle;
 use remote::Place;
 
 /// The database's space of the libraries.
-pub(super) const SPACE: &str = "vault-libraries";
+pub(crate) const LIBRARIES: Space<VaultId, Library> = Space::json("vault-libraries", IfUnreadable::Absent);
 
 /// See the module.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -79,11 +79,11 @@ impl Library {
 
     /// Uses the library from now on, in place of one with the same id.
     pub async fn keep(self, handle: &Handle) -> Result<()> {
-        handle.keep_json(SPACE, &self.id.0, &self).await?;
+        handle.commit(LIBRARIES.put(&self.id, &self)).await?;
 
         // The place may have been emptied since the account file was last written.
         let id = self.id;
-        handle.with(move |node| node.delete(crate::account_upkeep::SPACE, &id.0)).await?;
+        handle.with(move |node| node.queue(crate::account_upkeep::LAST_TRIES.delete(&id))).await?;
         spare_settings::update(handle, None).await;
 
         handle.vaults().shared.lock().libraries.insert(self.id, self);
@@ -94,9 +94,7 @@ impl Library {
     pub async fn forget(&self, handle: &Handle) -> Result<()> {
         self.set_trusted(handle, false).await?;
 
-        let db = handle.with(|node| node.db().clone()).await?;
-        let write = store::Write::Delete { space: SPACE, key: self.id.0.to_vec() };
-        blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())?;
+        handle.commit(LIBRARIES.delete(&self.id)).await?;
         spare_settings::update(handle, Some(self.id)).await;
 
         handle.vaults().shared.lock().libraries.remove(&self.id);

@@ -6,21 +6,22 @@ use crdt::keys::{Certificate, KeyPair};
 use crdt::op::Op;
 use futures_util::StreamExt;
 use messages::{Code, Failure};
+use node::space::IfUnreadable;
+use node::space::Space;
 use rand::rngs::OsRng;
 use remote::Store;
-use store::Write;
 use vault_format::{Catalog, Claim, LogFile, Marker, Name, Survey, Unreadable, Writer};
 
 use crate::files::{Folders, Found, list};
-use crate::unlogged;
 use crate::unlogged::Unlogged;
-use crate::{Result, Vault, key_bytes, opening};
+use crate::{Result, Vault, opening};
 use node::common::blocking;
 use node::invitations::links::{LinkState, links_of};
 use node::run::{Node, clock_ms};
 
 /// The database's space of the log files that were read.
-const FILES: &str = "vault-logs";
+pub(crate) const FILES: Space<(crate::Key, [u8; 32]), LogFile> =
+    Space::json("vault-logs", IfUnreadable::Remade);
 const READS_AT_ONCE: usize = 4;
 /// Ops are sorted and handed to the album when they have this many bytes.
 const BATCH_BYTES: usize = 32 << 20;
@@ -32,13 +33,9 @@ type ReadOp = (u64, Name, String);
 
 /// What each vault of an album had when its log was last read. For code that has no node.
 pub(crate) fn stored_surveys(db: &store::Db, album: &crdt::Album) -> Vec<Survey> {
-    // A key begins with the album and the vault.
-    let prefix_bytes = size_of::<AlbumId>() + size_of::<crdt::id::VaultId>();
-
-    let mut files_by_vault = std::collections::BTreeMap::<Vec<u8>, Vec<LogFile>>::new();
-    for (mut key, json) in db.scan(FILES, &album.id().0).unwrap_or_default() {
-        key.truncate(prefix_bytes);
-        files_by_vault.entry(key).or_default().extend(serde_json::from_slice::<LogFile>(&json).ok());
+    let mut files_by_vault = std::collections::BTreeMap::<crate::Key, Vec<LogFile>>::new();
+    for ((vault, _), file) in FILES.scan(db, &album.id()) {
+        files_by_vault.entry(vault).or_default().push(file);
     }
 
     let survey_of = |files: Vec<LogFile>| Survey::new(&Catalog::new(album.id(), files), album);
@@ -76,12 +73,10 @@ impl Vault {
     pub(super) async fn load(&self) -> Result<()> {
         let load = || async {
             let (db, album) = (self.handle.with(|node| node.db().clone()).await?, self.album);
-            let prefix = key_bytes((album, self.id));
+            let vault = (album, self.id);
             let (catalog, unlogged) = blocking(move || {
-                let values = db.scan(FILES, &prefix).unwrap_or_default();
-                let files = values.into_iter().filter_map(|(_, it)| serde_json::from_slice(&it).ok());
-                let unlogged = db.get(unlogged::SPACE, &prefix).ok().flatten().unwrap_or_default();
-                (Catalog::new(album, files), Unlogged::from_stored(&unlogged))
+                let files = FILES.scan(&db, &vault).into_iter().map(|(_, file)| file);
+                (Catalog::new(album, files), Unlogged::load(&db, vault))
             })
             .await;
             self.state().stored_unlogged = unlogged.clone();
@@ -116,17 +111,15 @@ impl Vault {
         if files.keys().eq(&stored) {
             return Ok(());
         }
-        let (db, prefix) = (self.handle.with(|node| node.db().clone()).await?, key_bytes(self.key()));
+        let (db, vault) = (self.handle.with(|node| node.db().clone()).await?, self.key());
         let write = move || {
-            let key = |name: &Name| [&prefix[..], &name.0.0].concat();
-            let puts = files.values().filter(|file| !stored.contains(&file.name)).filter_map(|file| {
-                let value =
-                    serde_json::to_vec(&**file).ok().filter(|it| it.len() <= store::VALUE_BYTES_MAX)?;
-                Some(Write::Put { space: FILES, key: key(&file.name), value })
-            });
+            let key = |name: &Name| (vault, name.0.0);
+            let puts = files
+                .values()
+                .filter(|file| !stored.contains(&file.name))
+                .filter_map(|file| FILES.put_if_it_fits(&key(&file.name), file));
             let gone = stored.iter().filter(|name| !files.contains_key(name));
-            let writes: Vec<_> =
-                puts.chain(gone.map(|name| Write::Delete { space: FILES, key: key(name) })).collect();
+            let writes: Vec<_> = puts.chain(gone.map(|name| FILES.delete(&key(name)))).collect();
             writes
                 .chunks(16)
                 .try_for_each(|it| db.commit_wait(it.to_vec()))

@@ -16,6 +16,8 @@ use crdt::Album;
 use crdt::id::{AlbumId, Digest, Incarnation, UserId, VaultId};
 use crdt::keys::KeyPair;
 use crdt::op::Op;
+use node::space::IfUnreadable;
+use node::space::Space;
 use remote::Store;
 use serde::{Deserialize, Serialize};
 use tokio::sync::Notify;
@@ -33,7 +35,8 @@ use node::run::{Handle, Node, clock_ms};
 use remote::Place;
 
 /// The database's space of the [`Record`]s, by library.
-const SPACE: &str = "vault-library-searches";
+pub(crate) const SEARCHES: Space<VaultId, Record> =
+    Space::json("vault-library-searches", IfUnreadable::Absent);
 /// The least time between two searches that nobody has asked for. Requests to a server cost money.
 const FOLDER_PAUSE_MS: u64 = 60_000;
 const SERVER_PAUSE_MS: u64 = DAY_MS / 4;
@@ -66,7 +69,7 @@ pub(super) struct Searches {
 /// What the searches of one library have found.
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-struct Record {
+pub(crate) struct Record {
     /// That of the home at the last complete search. A restored home has another.
     incarnation: Option<Incarnation>,
     /// When that was, in ms since 1970; 0 for a folder, which is searched at every start.
@@ -96,12 +99,7 @@ impl Record {
 
 impl Searches {
     pub(super) fn load(db: &store::Db) -> Self {
-        let mut records = BTreeMap::new();
-        for (key, value) in db.scan(SPACE, b"").unwrap_or_default() {
-            if let (Ok(id), Ok(record)) = (key.try_into(), serde_json::from_slice::<Record>(&value)) {
-                records.insert(VaultId(id), record);
-            }
-        }
+        let records = BTreeMap::from_iter(SEARCHES.scan(db, &()));
         Searches { records, ..Searches::default() }
     }
 
@@ -288,7 +286,7 @@ impl Searcher {
         }
         if record != before {
             self.handle.vaults().shared.lock().searches.records.insert(id, record.clone());
-            self.handle.keep_json(SPACE, &id.0, &record).await?;
+            self.handle.commit(SEARCHES.put(&id, &record)).await?;
         }
         result
     }

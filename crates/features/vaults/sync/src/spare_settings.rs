@@ -9,9 +9,9 @@ use crate::HasVaults as _;
 use crdt::id::{AlbumId, VaultId};
 use decoder::explain::ExplainedError as _;
 use serde::{Deserialize, Serialize};
-use store::{Db, Home, Write};
+use store::{Db, Home};
 
-use crate::{CHOICES, Choices, Key, Library, Result, key_bytes, library, parse_key};
+use crate::{CHOICES, Choices, Key, Library, Result, library::LIBRARIES};
 use node::common::blocking;
 use node::run::Handle;
 
@@ -40,15 +40,12 @@ impl SpareSettings {
     fn updated_from(self, db: &Db) -> Option<Self> {
         let mut libraries: BTreeMap<VaultId, Library> =
             self.libraries.into_iter().map(|library| (library.id, library)).collect();
-        for (_, json) in db.scan(library::SPACE, b"").ok()? {
-            let library: Library = serde_json::from_slice(&json).ok()?;
-            libraries.insert(library.id, library);
-        }
+        libraries.extend(LIBRARIES.try_scan(db, &()).ok()?);
 
         let mut vaults: BTreeMap<Key, Choices> =
             self.vaults.into_iter().map(|(album, vault, choices)| ((album, vault), choices)).collect();
-        for (key, json) in db.scan(CHOICES, b"").ok()? {
-            vaults.insert(parse_key(&key)?, lasting_part(serde_json::from_slice(&json).ok()?));
+        for (key, choices) in CHOICES.try_scan(db, &()).ok()? {
+            vaults.insert(key, lasting_part(choices));
         }
 
         // A vault in a library has no place of its own, and nothing to keep unless it was switched off.
@@ -99,24 +96,22 @@ pub(super) async fn update(handle: &Handle, removed_library: Option<VaultId>) {
 pub(crate) fn put_back(home: &Home, db: &Db) -> Result<Vec<String>> {
     let spare = SpareSettings::of_file(home);
     let albums = db.albums().map_err(node::explain_read_error)?;
-    let is_lost = |space: &str, key: &[u8]| matches!(db.get(space, key), Ok(None));
+    let is_lost = |library: &&Library| matches!(LIBRARIES.try_get(db, &library.id), Ok(None));
 
     let mut writes = Vec::new();
     let mut places = Vec::new();
-    for library in spare.libraries.iter().filter(|library| is_lost(library::SPACE, &library.id.0)) {
-        let value = serde_json::to_vec(library).expect("plain data has a JSON text");
-        writes.push(Write::Put { space: library::SPACE, key: library.id.0.to_vec(), value });
+    for library in spare.libraries.iter().filter(is_lost) {
+        writes.push(LIBRARIES.put(&library.id, library));
         places.push(library.place.address.to_string());
     }
 
     for (album, vault, choices) in &spare.vaults {
-        let key = key_bytes((*album, *vault));
-        if !is_lost(CHOICES, &key) {
+        let key = (*album, *vault);
+        if !matches!(CHOICES.try_get(db, &key), Ok(None)) {
             continue;
         }
 
-        let value = serde_json::to_vec(choices).expect("plain data has a JSON text");
-        writes.push(Write::Put { space: CHOICES, key, value });
+        writes.push(CHOICES.put(&key, choices));
         if !choices.is_off && albums.contains(&album.0) {
             places.extend(choices.place.as_ref().map(|place| place.address.to_string()));
         }

@@ -3,17 +3,19 @@
 
 use std::collections::BTreeSet;
 
+use node::space::IfUnreadable;
+use node::space::Space;
 use platform::deleting::{Permit, Reason};
 use serde::{Deserialize, Serialize};
 use vault_format::{Name, Pack, PackNews, Unreadable};
 
-use crate::{Result, Vault, key_bytes};
+use crate::{Result, Vault};
 
 /// The database's space of these records.
-pub(super) const SPACE: &str = "vault-unlogged";
+pub(crate) const UNLOGGED: Space<crate::Key, Unlogged> = Space::json("vault-unlogged", IfUnreadable::Absent);
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
-pub(super) struct Unlogged {
+pub(crate) struct Unlogged {
     /// What the log has yet to be told.
     pub news: PackNews,
     /// The uploads that were not confirmed. The storage may have all of such a file, a part, or nothing.
@@ -26,8 +28,8 @@ pub(super) struct Unlogged {
 
 impl Unlogged {
     /// Reads what an earlier run has left. Its packs may have been deleted since, so all of them are looked for first.
-    pub(crate) fn from_stored(json: &[u8]) -> Unlogged {
-        let mut unlogged: Unlogged = serde_json::from_slice(json).unwrap_or_default();
+    pub(crate) fn load(db: &store::Db, vault: crate::Key) -> Unlogged {
+        let mut unlogged: Unlogged = UNLOGGED.get(db, &vault).unwrap_or_default();
         unlogged.doubtful_packs.append(&mut unlogged.news.added);
         unlogged
     }
@@ -44,7 +46,7 @@ impl Vault {
             state.unlogged.clone()
         };
 
-        match self.handle.keep_json(SPACE, &key_bytes(self.key()), &unlogged).await {
+        match self.handle.commit(UNLOGGED.put(&self.key(), &unlogged)).await {
             Ok(()) => self.state().stored_unlogged = unlogged,
             Err(failure) => tracing::info!("some files may be sent to a vault again: {}", failure.message),
         }

@@ -1,6 +1,6 @@
 //! Who may connect, from where, and what was refused.
 
-pub(crate) mod blocked_devices;
+pub mod blocked_devices;
 pub mod gate;
 pub(crate) mod offline;
 pub mod reach;

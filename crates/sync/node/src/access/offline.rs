@@ -6,12 +6,12 @@
 use std::sync::Arc;
 use std::sync::atomic::{AtomicBool, Ordering};
 
+use crate::space::{IfUnreadable, Single, Space};
 use messages::{Code, Failure};
 
 use crate::run::{Handle, Node};
 
-const SPACE: &str = "node";
-const KEY: &[u8] = b"offline";
+pub(crate) const OFFLINE: Single<bool> = Space::json("node", IfUnreadable::Absent).under(b"offline");
 
 /// Whether the node is offline. Clones share it.
 #[derive(Clone)]
@@ -19,8 +19,7 @@ pub(crate) struct OfflineSwitch(Arc<AtomicBool>);
 
 impl OfflineSwitch {
     pub(crate) fn load(db: &store::Db) -> Self {
-        let stored = db.get(SPACE, KEY).ok().flatten();
-        let is_offline = stored.is_some_and(|json| json == b"true");
+        let is_offline = OFFLINE.value(db) == Some(true);
         Self(Arc::new(AtomicBool::new(is_offline)))
     }
 }
@@ -42,7 +41,7 @@ impl Handle {
 
     /// Cuts or restores all syncing, durably. Links take a moment to end.
     pub async fn set_offline(&self, is_offline: bool) -> Result<(), Failure> {
-        self.keep_json(SPACE, KEY, &is_offline).await?;
+        self.commit(OFFLINE.set(&is_offline)).await?;
 
         self.with(move |node| {
             node.handle.offline.0.store(is_offline, Ordering::SeqCst);

@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::space::{IfUnreadable, Space};
 use ::central::names::caseless;
 use crdt::Album;
 use crdt::fact::{Called, Fact};
@@ -17,7 +18,7 @@ use crate::run::{Durable, Handle, Node, Snapshot};
 pub use crate::common::name_to_show::checked;
 
 /// The space of the database with the own user's choice, for the time before the first album.
-const SPACE: &str = "called";
+pub(crate) const CALLED: Space<UserId, Called> = Space::json("called", IfUnreadable::Absent);
 
 /// Names that people could mix up share one of these. They disregard case, accents, punctuation, and letters that are drawn alike
 /// (the skeleton of Unicode Technical Standard 39). There are several, as `I` is both the capital of `i` and the twin of `l`.
@@ -103,8 +104,7 @@ pub struct OwnName {
 impl OwnName {
     /// The newest one, whichever of the user's devices it was made on.
     pub fn read(user: UserId, db: &Db, engine: &Engine) -> Self {
-        let stored =
-            db.get(SPACE, &user.0).ok().flatten().and_then(|json| serde_json::from_slice(&json).ok());
+        let stored = CALLED.get(db, &user);
         Self {
             user,
             choice: engine.albums_and_archives().filter_map(|album| album.called(&user)).chain(stored).max(),
@@ -118,8 +118,7 @@ impl OwnName {
     /// What stores another choice. That is newer than this one, also if a clock was wrong.
     pub fn replacement(&self, name: String, now_ms: u64) -> Write {
         let at = self.choice.as_ref().map_or(now_ms, |last| now_ms.max(last.at.saturating_add(1)));
-        let value = serde_json::to_vec(&Called { at, name }).expect("plain data has a JSON text");
-        Write::Put { space: SPACE, key: self.user.0.to_vec(), value }
+        CALLED.put(&self.user, &Called { at, name })
     }
 
     /// Writes it into an album that lacks it, if the user may write there.

@@ -5,6 +5,7 @@
 //! sends in a *hello* when a connection (a *link*) begins. The user's *root key* certifies their devices, and can sign a
 //! *revocation* that shuts one out for good.
 
+use crate::common::known_device::KNOWN_DEVICES;
 use crdt::id::{PublicKey, UserId};
 use crdt::keys::Revocation;
 use serde::{Deserialize, Serialize};
@@ -113,7 +114,7 @@ impl Node {
         };
         known.label = label;
         let known = known.clone();
-        self.put_json("devices", &device.0, &known);
+        self.queue(KNOWN_DEVICES.put(&device, &known));
     }
 
     /// Takes in the message by which this user's root key revokes a device. The device can no longer connect, whoever

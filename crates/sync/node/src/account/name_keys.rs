@@ -6,6 +6,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::UserId;
 
 use store::{CommitError, Write};
@@ -15,8 +16,11 @@ use crate::run::{Durable, Node, Snapshot, clock_ms};
 use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 
-/// The part of the home's database that holds the bindings, by name.
-const BINDINGS: &str = "names";
+/// By name. A name whose binding cannot be read fits no key, so a person has to accept the next one.
+pub(crate) const BINDINGS: Space<String, NameBinding> = Space::json(
+    "names",
+    IfUnreadable::Means(|| NameBinding { user: UserId([0; 32]), is_verified: false, since_ms: 0 }),
+);
 
 /// The user to whom a name is bound. A user's id is the hash of their root key.
 #[derive(Debug, Clone, PartialEq, Eq, serde::Serialize, serde::Deserialize)]
@@ -33,21 +37,19 @@ pub struct NameBinding {
 impl Snapshot {
     /// Users whose safety words a person has compared.
     pub fn verified_users(&self) -> BTreeSet<UserId> {
-        let entries = self.db().scan(BINDINGS, b"").unwrap_or_default().into_iter();
-        let bindings = entries.filter_map(|(_, value)| serde_json::from_slice::<NameBinding>(&value).ok());
+        let bindings = BINDINGS.scan(self.db(), &()).into_iter().map(|(_, binding)| binding);
         bindings.filter(|binding| binding.is_verified).map(|binding| binding.user).collect()
     }
 }
 
 impl Node {
     pub fn name_binding(&self, name: &str) -> Option<NameBinding> {
-        self.get_json(BINDINGS, name.as_bytes())
+        BINDINGS.get(self.db(), &name.to_owned())
     }
 
     pub fn bind_name(&self, name: &str, user: UserId, is_verified: bool) -> Durable {
         let binding = NameBinding { user, is_verified, since_ms: clock_ms() };
-        let value = serde_json::to_vec(&binding).expect("plain data has a JSON text");
-        self.write_durably(vec![Write::Put { space: BINDINGS, key: name.as_bytes().to_vec(), value }])
+        self.write_durably(vec![BINDINGS.put(&name.to_owned(), &binding)])
     }
 
     /// Stores small values, and reports when they are on the disk.

@@ -3,6 +3,7 @@
 //! Whoever has the words has the root key, and can make a device say anything about how it came. So a home goes only by what it has
 //! seen itself: a device is new unless it was approved here, or was in the account before this home.
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::id::PublicKey;
 use crdt::keys::Certificate;
 use messages::News;
@@ -13,8 +14,8 @@ use crate::health::jobs::DAY_MS;
 use crate::news;
 use crate::run::{Node, Snapshot, clock_ms};
 
-const SPACE: &str = "node";
-const KEY: &[u8] = b"new-devices";
+pub(crate) const NEW_DEVICES: Single<NewDevices> =
+    Space::json("node", IfUnreadable::Absent).under(b"new-devices");
 /// For how long a new device is announced.
 const ANNOUNCED_MS: u64 = 30 * DAY_MS;
 /// How long a home that has just joined waits for the central's list of the devices that were there before it.
@@ -32,8 +33,7 @@ pub(crate) struct NewDevices {
 
 impl NewDevices {
     pub(crate) fn load(db: &Db) -> Self {
-        let stored = db.get(SPACE, KEY).ok().flatten();
-        stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
+        NEW_DEVICES.value(db).unwrap_or_default()
     }
 
     /// Whether something at this time was done before this home joined its account.
@@ -62,13 +62,13 @@ impl Node {
     pub(crate) fn note_joining(&mut self) {
         self.new_devices =
             NewDevices { joined_ms: clock_ms(), awaits_first_list: true, announced: Vec::new() };
-        self.put_json(SPACE, KEY, &self.new_devices);
+        self.queue(NEW_DEVICES.set(&self.new_devices));
     }
 
     /// Notes that the central has listed the account's devices. Any further one is new.
     pub(crate) fn note_device_list(&mut self) {
         if std::mem::take(&mut self.new_devices.awaits_first_list) {
-            self.put_json(SPACE, KEY, &self.new_devices);
+            self.queue(NEW_DEVICES.set(&self.new_devices));
         }
     }
 
@@ -98,7 +98,7 @@ impl Node {
             return;
         }
         state.announced.push((device, now));
-        self.put_json(SPACE, KEY, &self.new_devices);
+        self.queue(NEW_DEVICES.set(&self.new_devices));
 
         let id = terminal::human::short_id(&device.hex());
         let text = format!(

@@ -5,6 +5,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::PublicKey;
 use crdt::keys::Certificate;
 
@@ -17,13 +18,13 @@ pub(crate) const UNTOLD: &str = "0.1.0";
 /// The longest version that is shown.
 const BYTES_MAX: usize = 32;
 
-/// The database's space with the version that each device told last.
-pub(crate) const SPACE: &str = "program-versions";
+/// The version that each device told last.
+pub(crate) const VERSIONS: Space<PublicKey, String> = Space::plain("program-versions", IfUnreadable::Remade);
 
 /// Remembers what a device has told when a link began.
 pub(crate) fn learn(node: &Node, device: PublicKey, told: Option<&str>) {
     if node.known_devices.contains_key(&device) {
-        node.put(SPACE, &device.0, checked(told).into());
+        node.queue(VERSIONS.put(&device, &checked(told).to_owned()));
     }
 }
 
@@ -69,8 +70,7 @@ pub(crate) fn stored(node: &Snapshot) -> BTreeMap<PublicKey, String> {
 
 /// The version that a device told last.
 pub(crate) fn of_device(node: &Snapshot, device: &PublicKey) -> Option<String> {
-    let bytes = node.db().get(SPACE, &device.0).ok()??;
-    String::from_utf8(bytes).ok()
+    VERSIONS.get(node.db(), device)
 }
 
 #[cfg(test)]

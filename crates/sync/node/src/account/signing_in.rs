@@ -6,6 +6,8 @@
 
 use std::net::{Ipv4Addr, SocketAddr};
 
+use crate::access::reach::LAST_PORT;
+use crate::space::{IfUnreadable, Single, Space};
 use engine::Me;
 use messages::{Code, Failure};
 use net::{Net, StartError};
@@ -16,6 +18,9 @@ use crate::invitations::hosting;
 use crate::run::{Handle, Node};
 use crate::{ANY_PORT, account::devices};
 
+/// Set from a logout to the next login.
+pub(crate) const LOGGED_OUT: Single<()> = Space::marks("node", IfUnreadable::Absent).under(b"logged-out");
+
 /// Logs the home's account in. Does nothing if there is no account.
 pub async fn sign_in(handle: &Handle) -> Result<(), Failure> {
     let network_parts = handle.with(|node| {
@@ -23,7 +28,7 @@ pub async fn sign_in(handle: &Handle) -> Result<(), Failure> {
         let me = Me { author: account.author(node.incarnation), name: account.name.clone() };
         node.readable.engine.sign_in(Some(me));
         node.readable.signed_in = true;
-        node.delete("node", b"logged-out");
+        node.queue(LOGGED_OUT.unset());
         if node.net.is_some() {
             node.central.request_update();
             return None;
@@ -76,7 +81,7 @@ pub fn sign_out(node: &mut Node) -> SignedOut {
     let nobody = None;
     node.signed_in = false;
     node.engine.sign_in(nobody);
-    node.put("node", b"logged-out", vec![1]);
+    node.queue(LOGGED_OUT.set(&()));
     let more_sessions = std::mem::take(&mut node.central.more_sessions).into_values();
     let sessions = node.central.client.clone().into_iter().chain(more_sessions).collect();
     SignedOut { net: node.disconnect_bus(), sessions, name }
@@ -109,14 +114,13 @@ impl Node {
             return vec![address];
         }
         let ip = self.lan_address_at_start().unwrap_or(Ipv4Addr::LOCALHOST.into());
-        let last_port = self.db().get("node", b"port").ok().flatten();
-        let last_port = last_port.and_then(|bytes| bytes.try_into().ok()).map(u16::from_be_bytes);
+        let last_port = LAST_PORT.value(self.db());
         last_port.into_iter().chain([ANY_PORT]).map(|port| SocketAddr::new(ip, port)).collect()
     }
 
     /// Called when `net` listens: tells it who is blocked, and begins to connect with members.
     fn go_online(&mut self, net: Net) {
-        self.put("node", b"port", net.local_addr().port().to_be_bytes().to_vec());
+        self.queue(LAST_PORT.set(&net.local_addr().port()));
         self.note_others_central(net.local_addr());
         let known_devices = self.known_devices.iter();
         let blocked = known_devices.filter(|(device, known)| self.is_blocked(device, known));

@@ -1,5 +1,6 @@
 //! Remembers the devices that were refused because their calotype is too old, so that `status` and `doctor` can name them.
 
+use crate::space::{IfUnreadable, Space};
 use crdt::fact::Role;
 use crdt::id::PublicKey;
 use crdt::keys::Certificate;
@@ -9,8 +10,8 @@ use super::program_versions;
 use crate::common::too_old::TooOldComputer;
 use crate::run::{Node, Snapshot, clock_ms};
 
-/// The database's space with the time at which each device was last refused, in milliseconds since 1970.
-const SPACE: &str = "too-old";
+/// When each device was last refused, in milliseconds since 1970.
+pub(crate) const REFUSED_AT: Space<PublicKey, u64> = Space::json("too-old", IfUnreadable::Remade);
 const DAY_MS: u64 = 24 * 60 * 60 * 1000;
 /// A computer that has not shown up for so long is not named. It may be out of use.
 const NAMED_MS: u64 = 30 * DAY_MS;
@@ -35,19 +36,19 @@ impl Node {
             self.learn_label(device, label);
         }
         program_versions::learn(self, device, hello.version.as_deref());
-        self.put_json(SPACE, &device.0, &now_ms);
+        self.queue(REFUSED_AT.put(&device, &now_ms));
     }
 }
 
 /// Called when a device is linked, or forgotten.
 pub(crate) fn forget(node: &Node, device: &PublicKey) {
     if refused_at(node, device).is_some() {
-        node.delete(SPACE, &device.0);
+        node.queue(REFUSED_AT.delete(device));
     }
 }
 
 fn refused_at(node: &Snapshot, device: &PublicKey) -> Option<u64> {
-    node.get_json(SPACE, &device.0)
+    REFUSED_AT.get(node.db(), device)
 }
 
 impl Snapshot {
@@ -55,13 +56,11 @@ impl Snapshot {
     pub fn too_old_computers(&self) -> Vec<TooOldComputer> {
         let mut computers = Vec::new();
 
-        for (key, _) in self.db().scan(SPACE, b"").unwrap_or_default() {
-            let Ok(device) = key.try_into().map(PublicKey) else { continue };
+        for (device, at_ms) in REFUSED_AT.scan(self.db(), &()) {
             let Some(known) = self.known_devices.get(&device) else { continue };
             let user = known.certificate.user();
 
-            let is_recent =
-                refused_at(self, &device).is_some_and(|at_ms| clock_ms().abs_diff(at_ms) < NAMED_MS);
+            let is_recent = clock_ms().abs_diff(at_ms) < NAMED_MS;
             let is_member = self.engine.albums().any(|album| album.role_of(&user) > Role::None);
             let is_welcome =
                 (is_member || self.user() == Some(user)) && !self.is_device_revoked(&user, &device);

@@ -1,8 +1,20 @@
 //! Stores the user's choice of albums for the next start, and how much of each album the user has seen.
 
+use crate::space::Marks;
+use crate::space::Single;
+use crate::space::{IfUnreadable, Space};
 use crdt::id::AlbumId;
 
 use crate::run::Node;
+
+/// The albums that the user has entered.
+pub(crate) const ENTERED: Marks<AlbumId> = Space::marks("entered", IfUnreadable::Absent);
+
+/// The album that commands mean if they name none.
+pub(crate) const CURRENT_ALBUM: Single<AlbumId> = Space::plain("node", IfUnreadable::Absent).under(b"album");
+
+/// How many ops an album had when a person last looked.
+pub(crate) const SEEN_OP_COUNTS: Space<AlbumId, u64> = Space::plain("seen", IfUnreadable::Absent).per_album();
 
 impl Node {
     /// Makes this the current album, and lets the node connect with its members, also after a restart.
@@ -12,7 +24,7 @@ impl Node {
         let album = self.followed(album);
         crate::albums::on_entering(self, album);
         self.entered_albums.insert(album);
-        self.put("entered", &album.0, Vec::new());
+        self.queue(ENTERED.mark(&album));
         self.set_current(Some(album));
         self.access_changed();
     }
@@ -21,8 +33,8 @@ impl Node {
     pub fn set_current(&mut self, album: Option<AlbumId>) {
         self.current_album = album;
         match album {
-            Some(album) => self.put("node", b"album", album.0.to_vec()),
-            None => self.delete("node", b"album"),
+            Some(album) => self.queue(CURRENT_ALBUM.set(&album)),
+            None => self.queue(CURRENT_ALBUM.unset()),
         }
     }
 }
@@ -33,7 +45,7 @@ pub fn keep_album(node: &mut Node, album: AlbumId) {
     super::own::on_entering(node, album);
     crate::albums::on_entering(node, album);
     node.entered_albums.insert(album);
-    node.put("entered", &album.0, Vec::new());
+    node.queue(ENTERED.mark(&album));
     let now = node.now();
     node.engine.open(now, album);
 }
@@ -41,6 +53,6 @@ pub fn keep_album(node: &mut Node, album: AlbumId) {
 /// Notes how many ops of an album had arrived when a person looked at it.
 pub fn note_seen(node: &mut Node, album: AlbumId, op_count: u64) {
     if node.seen_op_counts.insert(album, op_count) != Some(op_count) {
-        node.put("seen", &album.0, op_count.to_be_bytes().to_vec());
+        node.queue(SEEN_OP_COUNTS.put(&album, &op_count));
     }
 }

@@ -11,13 +11,14 @@ pub(crate) mod entering;
 mod inventory;
 pub mod own;
 mod quit_lines;
-mod quitting;
+pub(crate) mod quitting;
 pub(crate) mod telling;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::{AlbumId, BlobHash};
 use crdt::shared::SharedSet;
 use crdt::{Album, Change};
@@ -40,12 +41,11 @@ pub use quitting::{Quit, is_hidden, quit, quit_with_progress, unheard_quits};
 pub(crate) use quitting::{has_given_up_files, has_stored_quit};
 pub(crate) use quitting::{is_any_quit_unfinished, note_listing, note_removal, on_entering};
 
-/// The database's space for what large commands did. Its keys begin with the album's id, and are deleted with the album.
-pub const SUMMARIES_SPACE: &str = "summaries";
-/// The same for the labs whose algorithms this computer has proposed on a stage. Only earlier releases write to it.
-pub(crate) const STAGE_LABS_SPACE: &str = "stage-labs";
+/// The labs that were proposed on a stage. Only earlier releases have written it, and nothing reads it.
+pub(crate) const STAGE_LABS: Space<Vec<u8>, Vec<u8>> =
+    Space::plain("stage-labs", IfUnreadable::Remade).per_album();
 /// The database's space that has, for each name that an album has had before, the album's id.
-const FORMER_NAMES: &str = "former-names";
+pub(crate) const FORMER_NAMES: Space<String, AlbumId> = Space::plain("former-names", IfUnreadable::Absent);
 /// Time between two turns of the task while it waits for something.
 const TURN: Duration = Duration::from_millis(250);
 /// Time after a failure until the next try.
@@ -94,7 +94,7 @@ pub(crate) fn note_loaded(node: &mut Node) {
 
 /// The album on this machine that had this name first.
 pub(crate) fn formerly_named(node: &Snapshot, name: &str) -> Option<AlbumId> {
-    let id = node.db().get(FORMER_NAMES, name.as_bytes()).ok()??.try_into().ok().map(AlbumId)?;
+    let id = FORMER_NAMES.get(node.db(), &name.to_owned())?;
     let id = node.followed(id);
     node.entered_albums.contains(&id).then_some(id)
 }
@@ -127,7 +127,7 @@ pub(crate) fn on_changes(node: &mut Node, id: AlbumId, changes: &[Change], by_me
     if former_name != name {
         // Otherwise the owner of any album could take over the former name of another, and leave no trace in the list.
         if formerly_named(node, &former_name).is_none() {
-            node.put(FORMER_NAMES, former_name.as_bytes(), id.0.to_vec());
+            node.queue(FORMER_NAMES.put(&former_name, &id));
         }
         // The central server has the name in the album's member list.
         node.central.request_update();

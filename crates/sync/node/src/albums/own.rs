@@ -7,6 +7,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
@@ -17,7 +18,7 @@ use crate::common::has_quit;
 use crate::run::{Node, Snapshot};
 
 /// The database's space for the notes, by album.
-const SPACE: &str = "own-albums";
+pub(crate) const NOTES: Space<AlbumId, Note> = Space::json("own-albums", IfUnreadable::Absent);
 /// Most notes, so that a computer that names albums without end cannot fill the memory.
 const NOTES_MAX: usize = 4096;
 /// Most former albums that a note names.
@@ -65,12 +66,7 @@ impl Note {
 }
 
 pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
-    let mut notes = BTreeMap::new();
-    for (key, value) in node.db().scan(SPACE, b"")? {
-        if let (Ok(id), Ok(note)) = (key.try_into(), serde_json::from_slice::<Note>(&value)) {
-            notes.insert(AlbumId(id), note);
-        }
-    }
+    let notes = BTreeMap::from_iter(NOTES.try_scan(node.db(), &())?);
     node.album_states.notes = Arc::new(notes);
     Ok(())
 }
@@ -85,7 +81,7 @@ pub fn note(node: &mut Node, id: AlbumId, note: Note) {
         return;
     }
 
-    node.put_json(SPACE, &id.0, &note);
+    node.queue(NOTES.put(&id, &note));
     Arc::make_mut(&mut node.album_states.notes).insert(id, note);
 }
 
@@ -93,7 +89,7 @@ pub fn note(node: &mut Node, id: AlbumId, note: Note) {
 pub(super) fn forget(node: &mut Node, id: AlbumId) {
     if node.album_states.notes.contains_key(&id) {
         Arc::make_mut(&mut node.album_states.notes).remove(&id);
-        node.delete(SPACE, &id.0);
+        node.queue(NOTES.delete(&id));
     }
 }
 

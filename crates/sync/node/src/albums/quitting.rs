@@ -6,6 +6,8 @@
 use std::collections::BTreeSet;
 use std::time::Duration;
 
+use crate::space::Marks;
+use crate::space::{IfUnreadable, Space};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash, UserId};
@@ -23,24 +25,9 @@ use crate::run::{Durable, Handle, Node, Origin, Snapshot, clock_ms};
 use crate::stacks::boxes::kept;
 
 /// The database's space for the steps, by album.
-const SPACE: &str = "quit";
+pub(crate) const STEPS: Space<AlbumId, Step> = Space::json("quit", IfUnreadable::Absent);
 /// The space for `AlbumStates::offered`.
-const OFFERED: &str = "quit-offered";
-/// The spaces whose keys begin with the id of the album that they are about.
-const SPACES_BY_ALBUM: [&str; 12] = [
-    OFFERED,
-    crate::run::past::ARRIVALS_SPACE,
-    crate::run::past::MEMBERS_HAVE_SPACE,
-    crate::run::BACKGROUND_SPACE,
-    crate::run::CHANGES_SPACE,
-    crate::overruled::SPACE,
-    crate::carried::SPACE,
-    "seen",
-    "taken",
-    "taken-outcomes",
-    "held-dropped",
-    "moves",
-];
+pub(crate) const OFFERED: Marks<AlbumId> = Space::marks("quit-offered", IfUnreadable::Absent).per_album();
 /// How long the command waits for a linked member to confirm.
 const HEARD_WAIT: Duration = Duration::from_secs(4);
 const POLL_INTERVAL: Duration = Duration::from_millis(50);
@@ -61,17 +48,14 @@ pub struct Quit {
 }
 
 pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
-    for (key, value) in node.db().scan(SPACE, b"")? {
-        if let (Ok(id), Ok(step)) = (key.try_into(), serde_json::from_slice(&value)) {
-            node.album_states.quits.insert(AlbumId(id), step);
-            if step != Step::Returning {
-                let now = node.now();
-                node.engine.begin_quitting(now, AlbumId(id));
-            }
+    for (id, step) in STEPS.try_scan(node.db(), &())? {
+        node.album_states.quits.insert(id, step);
+        if step != Step::Returning {
+            let now = node.now();
+            node.engine.begin_quitting(now, id);
         }
     }
-    let offered = node.db().scan(OFFERED, b"")?.into_iter();
-    node.album_states.offered = offered.filter_map(|(key, _)| key.try_into().ok().map(AlbumId)).collect();
+    node.album_states.offered = OFFERED.try_keys(node.db())?.into_iter().collect();
     // A home that version 0.1.0 has had last may have entered an album without ending its quit. Ending it takes the loaded album,
     // which the migration does not have.
     for id in node.entered_albums.clone() {
@@ -82,14 +66,13 @@ pub(super) fn load(node: &mut Node) -> Result<(), store::ReadError> {
 
 /// It can be asked before the albums are loaded. A step that cannot be read counts as unfinished.
 pub(crate) fn is_any_quit_unfinished(db: &store::Db) -> bool {
-    let Ok(steps) = db.scan(SPACE, b"") else { return true };
-    steps.iter().any(|(_, step)| !matches!(serde_json::from_slice(step), Ok(Step::Gone | Step::Unlisted)))
+    let Ok(steps) = STEPS.try_scan(db, &()) else { return true };
+    steps.iter().any(|(_, step)| !matches!(step, Step::Gone | Step::Unlisted))
 }
 
 /// As [`has_quit`], without a node.
 pub(crate) fn has_stored_quit(db: &store::Db, id: AlbumId) -> bool {
-    let Ok(Some(stored)) = db.get(SPACE, &id.0) else { return false };
-    serde_json::from_slice(&stored).is_ok_and(|step: Step| step != Step::Returning)
+    STEPS.get(db, &id).is_some_and(|step| step != Step::Returning)
 }
 
 /// Whether the user has quit an album, and its files have been dealt with.
@@ -132,7 +115,7 @@ pub(crate) fn note_listing(node: &mut Node, listed: &[ListedAlbum]) {
 fn note_if_offered(node: &mut Node, id: AlbumId) {
     let is_listed = node.central.listed_albums.iter().any(|listed| listed.album == id);
     if is_listed && node.engine.is_answered(&id) && node.album_states.offered.insert(id) {
-        node.put(OFFERED, &id.0, Vec::new());
+        node.queue(OFFERED.mark(&id));
     }
 }
 
@@ -165,7 +148,7 @@ pub(crate) fn on_entering(node: &mut Node, id: AlbumId) {
     node.engine.end_quitting(now, id);
     node.album_states.emptied.remove(&id);
     node.album_states.offered.remove(&id);
-    node.delete(OFFERED, &id.0);
+    node.queue(OFFERED.delete(&id));
     set_step(node, id, Step::Returning);
     node.album_states.wake.notify_one();
     if crate::keep::later_albums::keep_previews(node) {
@@ -187,8 +170,7 @@ fn store_step(node: &mut Node, id: AlbumId, step: Step, mut writes: Vec<Write>) 
     node.album_states.quits.insert(id, step);
     super::telling::tell_changes(node);
     node.handle.successions.wake();
-    let value = serde_json::to_vec(&step).expect("plain data has a JSON text");
-    writes.push(Write::Put { space: SPACE, key: id.0.to_vec(), value });
+    writes.push(STEPS.put(&id, &step));
     let (sender, durable) = tokio::sync::oneshot::channel();
     let on_written = move |result: Result<(), store::CommitError>| {
         let _ = sender.send(result.map_err(|error| error.failure()));
@@ -240,9 +222,9 @@ fn begin(node: &mut Node, id: AlbumId) -> Durable {
     node.entered_albums.remove(&id);
     let now = node.now();
     node.engine.begin_quitting(now, id);
-    let mut writes = vec![Write::Delete { space: "entered", key: id.0.to_vec() }];
+    let mut writes = vec![super::entering::ENTERED.delete(&id)];
     if node.current_album.take_if(|current| *current == id).is_some() {
-        writes.push(Write::Delete { space: "node", key: b"album".to_vec() });
+        writes.push(super::entering::CURRENT_ALBUM.unset());
     }
     node.album_states.wake.notify_one();
     store_step(node, id, Step::Begun, writes)
@@ -382,7 +364,7 @@ fn take_lines_back(node: &mut Node, id: AlbumId) {
     node.carry_out();
     if is_complete && is_taken_back {
         node.album_states.quits.remove(&id);
-        node.delete(SPACE, &id.0);
+        node.queue(STEPS.delete(&id));
     }
 }
 
@@ -433,7 +415,8 @@ async fn drop_album(
     };
     change_policy(handle, forget_choices).await?;
     let db = handle.with(|node| node.db().clone()).await?;
-    blocking(move || delete_values(&db, id)).await?;
+    let spaces = handle.features.all_spaces();
+    blocking(move || delete_values(&db, &spaces, id)).await?;
     if let Some(durable) = handle.with(move |node| is_due(node).then(|| forget_album(node, id))).await? {
         stored(durable).await?;
     }
@@ -444,10 +427,9 @@ async fn drop_album(
     Ok(())
 }
 
-fn delete_values(db: &store::Db, id: AlbumId) -> Result<(), Failure> {
-    for space in SPACES_BY_ALBUM {
-        let values = db.scan(space, &id.0).map_err(crate::explain_read_error)?;
-        let writes: Vec<Write> = values.into_iter().map(|(key, _)| Write::Delete { space, key }).collect();
+fn delete_values(db: &store::Db, spaces: &[&dyn crate::space::AnySpace], id: AlbumId) -> Result<(), Failure> {
+    for space in spaces.iter().filter(|space| space.is_per_album()) {
+        let writes = space.deletions_for(db, id).map_err(crate::explain_read_error)?;
         for batch in writes.chunks(store::BATCH_WRITES_MAX) {
             db.commit_wait(batch.to_vec()).map_err(|error| error.failure())?;
         }
@@ -468,9 +450,8 @@ fn forget_album(node: &mut Node, id: AlbumId) -> Durable {
     }
 
     let mut writes = vec![Write::DropAlbum { album: id.0 }];
-    for space in [super::SUMMARIES_SPACE, super::STAGE_LABS_SPACE] {
-        let values = node.db().scan(space, &id.0).unwrap_or_default();
-        writes.extend(values.into_iter().map(|(key, _)| Write::Delete { space, key }));
+    for space in node.handle.features.all_spaces().into_iter().filter(|space| space.is_per_album()) {
+        writes.extend(space.deletions_for(node.db(), id).unwrap_or_default());
     }
     store_step(node, id, Step::Gone, writes)
 }

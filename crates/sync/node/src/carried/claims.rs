@@ -2,6 +2,7 @@
 
 use std::collections::BTreeMap;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::fact::Role;
 use crdt::id::{ActorId, AlbumId, HeaderHash};
 use crdt::{Album, FactId};
@@ -11,13 +12,13 @@ use serde::{Deserialize, Serialize};
 use crate::run::{Handle, Node, Snapshot};
 
 /// The database's space for the findings, by album.
-pub(crate) const SPACE: &str = "claims";
+pub(crate) const FINDINGS: Space<AlbumId, Findings> = Space::json("claims", IfUnreadable::Absent).per_album();
 
 /// The last comparison of an album with each of its sources.
-type Findings = BTreeMap<AlbumId, Finding>;
+pub(crate) type Findings = BTreeMap<AlbumId, Finding>;
 
 #[derive(Serialize, Deserialize)]
-struct Finding {
+pub(crate) struct Finding {
     /// How many ops the album had received then.
     ops: u64,
     /// The same for the source.
@@ -27,8 +28,7 @@ struct Finding {
 
 /// Without its findings an album is only compared once more.
 fn stored(node: &Snapshot, album: AlbumId) -> Findings {
-    let bytes = node.db().get(SPACE, &album.0).ok().flatten();
-    bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
+    FINDINGS.get(node.db(), &album).unwrap_or_default()
 }
 
 fn false_claims(findings: &Findings) -> Vec<FactId> {
@@ -67,7 +67,7 @@ pub(super) async fn check(handle: &Handle) -> Result<(), Failure> {
 
     for (album, findings) in handle.read_snapshot(compare_all).await? {
         let apply = move |node: &mut Node| {
-            node.put_json(SPACE, &album.0, &findings);
+            node.queue(FINDINGS.put(&album, &findings));
             node.engine.set_false_claims(&album, &false_claims(&findings));
         };
         handle.with(apply).await?;

@@ -2,7 +2,7 @@
 //!
 //! The task sleeps in a home that has no such facts.
 
-mod claims;
+pub(crate) mod claims;
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -12,7 +12,7 @@ use crdt::id::AlbumId;
 use messages::Failure;
 use tokio::sync::Notify;
 
-pub(crate) use self::claims::{SPACE, apply_findings, has_open_claims};
+pub(crate) use self::claims::{apply_findings, has_open_claims};
 use crate::run::{Handle, Node};
 
 /// The shortest pause between a change and the look at it. Meanwhile the other album can catch up.

@@ -2,10 +2,15 @@
 
 use std::net::SocketAddr;
 
+use crate::space::{IfUnreadable, Space};
+use crdt::id::PublicKey;
 use crdt::keys::Certificate;
 use serde::{Deserialize, Serialize};
 
 use crate::without_duplicates;
+
+/// By the key of the device.
+pub const KNOWN_DEVICES: Space<PublicKey, KnownDevice> = Space::json("devices", IfUnreadable::Absent);
 
 /// Largest number of devices to remember, so that a member who names devices without end cannot fill the memory.
 pub const DEVICES_MAX: usize = 4_096;

@@ -3,12 +3,13 @@
 mod addresses;
 mod any_result;
 mod blocking_pool;
-mod known_device;
+pub mod known_device;
 mod listed_album;
 pub(crate) mod name_to_show;
 mod own_computers;
 mod quits;
 mod restart;
+pub mod stored;
 pub mod too_old;
 mod whole_home;
 

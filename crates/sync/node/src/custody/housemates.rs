@@ -7,16 +7,17 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::id::{PublicKey, UserId};
 use parking_lot::Mutex;
-use store::{CommitError, Write};
+use store::CommitError;
 
 use crate::account::Account;
 use crate::household::Household;
 use crate::run::Snapshot;
 
-const SPACE: &str = "node";
-const KEY: &[u8] = b"housemates";
+pub(crate) const HOUSEMATES: Single<BTreeSet<PublicKey>> =
+    Space::json("node", IfUnreadable::Absent).under(b"housemates");
 
 /// Keeps the last [`Reading`] until the household's folder changes. Clones share it.
 #[derive(Clone, Default)]
@@ -89,16 +90,14 @@ fn other_homes(node: &Snapshot, household: &Household) -> BTreeMap<PublicKey, Us
 }
 
 fn load(node: &Snapshot) -> BTreeSet<PublicKey> {
-    let stored = node.db().get(SPACE, KEY).ok().flatten();
-    stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
+    HOUSEMATES.value(node.db()).unwrap_or_default()
 }
 
 fn save(node: &Snapshot, known: &BTreeSet<PublicKey>) {
-    let value = serde_json::to_vec(known).expect("plain data has a JSON text");
     let log_error = |result: Result<(), CommitError>| {
         if let Err(error) = result {
             tracing::info!("cannot store the homes of the household: {error}");
         }
     };
-    node.db().commit(vec![Write::Put { space: SPACE, key: KEY.to_vec(), value }], Box::new(log_error));
+    node.db().commit(vec![HOUSEMATES.set(known)], Box::new(log_error));
 }

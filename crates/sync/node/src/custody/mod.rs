@@ -13,7 +13,7 @@
 
 mod archives;
 pub mod further;
-mod housemates;
+pub(crate) mod housemates;
 mod lost;
 mod sources;
 mod verdict;

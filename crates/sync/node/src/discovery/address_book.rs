@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::net::SocketAddr;
 use std::sync::Arc;
 
+use crate::common::known_device::KNOWN_DEVICES;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey};
 use crdt::keys::Certificate;
@@ -107,8 +108,8 @@ impl Node {
             Room::Free => true,
             Room::InPlaceOf(device) => {
                 self.known_devices.remove(&device);
-                self.delete("devices", &device.0);
-                self.delete(crate::account::program_versions::SPACE, &device.0);
+                self.queue(KNOWN_DEVICES.delete(&device));
+                self.queue(crate::account::program_versions::VERSIONS.delete(&device));
                 crate::account::too_old::forget(self, &device);
                 // `unblock` does not find a forgotten device. As long as its user is blocked, the gate refuses it.
                 if let Some(net) = &self.net {
@@ -121,7 +122,7 @@ impl Node {
     }
 
     fn store_device(&mut self, device: PublicKey, known: KnownDevice) {
-        self.put_json("devices", &device.0, &known);
+        self.queue(KNOWN_DEVICES.put(&device, &known));
         self.known_devices.insert(device, known);
     }
 

@@ -2,16 +2,22 @@
 //! start counts first. If they chose nothing, the node goes by what its home folder remembers, so that an address is typed only
 //! once.
 
+use crate::space::{IfUnreadable, Single, Space};
 use decoder::explain::ExplainedError as _;
 use messages::Failure;
-use store::{Db, Write};
+use store::Db;
 
 use crate::account::{Account, EMBEDDED};
 use crate::config::{CentralChoice, Config, StartChoices};
 use crate::explain_read_error;
 
+/// The central of an invitation, which an account that is not confirmed yet will use.
+pub(crate) const JOINED_CENTRAL: Single<String> =
+    Space::plain("node", IfUnreadable::Absent).under(b"central");
+
 /// The database key of the further centrals that the user named last.
-const MORE_CENTRALS_KEY: &[u8] = b"more-centrals";
+pub(crate) const MORE_CENTRALS: Single<Vec<String>> =
+    Space::json("node", IfUnreadable::Absent).under(b"more-centrals");
 
 /// Sets the centrals in `config`. Returns the central where the home's account is, if that is not the one in use now.
 pub(crate) fn settle_centrals(
@@ -48,16 +54,12 @@ pub(crate) fn choose_central(
     match accounts_central {
         Some(EMBEDDED) => built_in,
         Some(address) => CentralChoice::Address(address.to_owned()),
-        None => {
-            let joined = db.get("node", b"central").ok().flatten();
-            joined.and_then(|bytes| String::from_utf8(bytes).ok()).map_or(built_in, CentralChoice::Address)
-        }
+        None => JOINED_CENTRAL.value(db).map_or(built_in, CentralChoice::Address),
     }
 }
 
 fn kept_more_centrals(db: &Db) -> Result<Vec<String>, Failure> {
-    let kept = db.get("node", MORE_CENTRALS_KEY).map_err(explain_read_error)?;
-    Ok(kept.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default())
+    Ok(MORE_CENTRALS.try_value(db).map_err(explain_read_error)?.unwrap_or_default())
 }
 
 /// Stores the further centrals that the user named for this start, so that later starts use them too.
@@ -65,8 +67,7 @@ pub fn keep_more_centrals(db: &Db, named: &[String]) -> Result<(), Failure> {
     if kept_more_centrals(db)? == named {
         return Ok(());
     }
-    let value = serde_json::to_vec(named).expect("plain data has a JSON text");
-    let write = Write::Put { space: "node", key: MORE_CENTRALS_KEY.to_vec(), value };
+    let write = MORE_CENTRALS.set(&named.to_vec());
     db.commit_wait(vec![write]).map_err(|error| error.failure())?;
     Ok(())
 }

@@ -13,6 +13,7 @@ use std::collections::BTreeMap;
 use std::io;
 use std::sync::Arc;
 
+use crate::space::AnySpace;
 use crdt::Change;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use messages::Failure;
@@ -37,6 +38,11 @@ pub trait Feature: Any + Send + Sync {
     /// The work that it does without being asked.
     fn tasks(&self) -> Vec<Task> {
         Vec::new()
+    }
+
+    /// The spaces in which it stores small values.
+    fn spaces(&self) -> &'static [&'static dyn AnySpace] {
+        &[]
     }
 
     /// Called on the node's loop, so it has to be quick.
@@ -81,6 +87,19 @@ pub trait Feature: Any + Send + Sync {
     /// Returns itself if it carries the changes of albums between computers.
     fn as_courier(&self) -> Option<&dyn Courier> {
         None
+    }
+}
+
+/// For a feature that only stores values, and has no state or task.
+pub struct StoredValues(pub &'static [&'static dyn AnySpace]);
+
+impl Feature for StoredValues {
+    fn name(&self) -> &'static str {
+        "stored values"
+    }
+
+    fn spaces(&self) -> &'static [&'static dyn AnySpace] {
+        self.0
     }
 }
 

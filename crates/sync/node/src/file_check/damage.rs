@@ -3,22 +3,22 @@
 
 use std::collections::BTreeSet;
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::id::BlobHash;
 use engine::Event;
 use messages::{Failure, News};
 use serde::{Deserialize, Serialize};
 use store::BlobError;
 
-use super::{SPACE, stored};
 use crate::news;
 use crate::run::{Handle, Node, Snapshot};
 use crate::storage::blobs::discard_if_damaged;
 
-const UNTOLD_KEY: &[u8] = b"untold";
+pub(crate) const UNTOLD: Single<Untold> = Space::json("file-check", IfUnreadable::Absent).under(b"untold");
 
 /// The warnings that nobody has seen.
 #[derive(Default, Serialize, Deserialize)]
-struct Untold {
+pub(crate) struct Untold {
     count: u64,
     last: String,
 }
@@ -64,8 +64,8 @@ pub async fn discard_vanished(handle: &Handle) -> Result<BTreeSet<BlobHash>, Fai
 fn warn(node: &Node, blob: BlobHash, what: &str, next: &str) {
     let text = format!("{} {what}; {next}", describe(node, blob));
     if !node.handle.has_watchers() {
-        let count = stored::<Untold>(node, UNTOLD_KEY).count + 1;
-        node.put_json(SPACE, UNTOLD_KEY, &Untold { count, last: text.clone() });
+        let count = UNTOLD.value(node.db()).unwrap_or_default().count + 1;
+        node.queue(UNTOLD.set(&Untold { count, last: text.clone() }));
     }
     news::warn(node, text);
 }
@@ -82,12 +82,12 @@ fn describe(node: &Snapshot, blob: BlobHash) -> String {
 
 /// Called when somebody begins to watch the news.
 pub(crate) fn tell_untold(node: &Node) {
-    let Untold { count, last } = stored(node, UNTOLD_KEY);
+    let Untold { count, last } = UNTOLD.value(node.db()).unwrap_or_default();
     let text = match count {
         0 => return,
         1 => format!("while you were away: {last}"),
         _ => format!("while you were away: {last}. Other files were affected too, so check the disk"),
     };
-    node.delete(SPACE, UNTOLD_KEY);
+    node.queue(UNTOLD.unset());
     news::report(node, None, News::Warning { text });
 }

@@ -3,25 +3,25 @@
 //! A *round* reads all files in the order of their hashes, slowly, and only while no command runs. Its place is stored, so that a
 //! machine that is never on for long still comes through. `damage` acts on what is found, and tells the user.
 
-mod damage;
+pub(crate) mod damage;
 
 use std::collections::VecDeque;
 use std::time::{Duration, Instant};
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::id::BlobHash;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
 use store::{BlobError, Blobs, CheckPlace, Hash};
 
 use crate::common::blocking;
-use crate::run::{Handle, Node, clock_ms};
+use crate::run::{Handle, clock_ms};
 
 pub use damage::discard_vanished;
 pub(crate) use damage::tell_untold;
 
-/// The space of the database with this module's values.
-const SPACE: &str = "file-check";
-const PLACE_KEY: &[u8] = b"place";
+/// How far the check has come.
+pub(crate) const PLACE: Single<Place> = Space::json("file-check", IfUnreadable::Remade).under(b"place");
 /// How long a node runs before it begins, and how often the place is stored. A single command's node ends before that.
 const PERIOD: Duration = Duration::from_secs(30);
 /// Replaces [`PERIOD`] in tests, in milliseconds.
@@ -41,7 +41,7 @@ const REST_MAX_MS: u64 = 30 * 24 * 60 * 60 * 1000;
 
 /// How far the check is.
 #[derive(Default, Serialize, Deserialize)]
-struct Place {
+pub(crate) struct Place {
     /// The file that is being read. Those with lower hashes are done in this round.
     blob: Hash,
     /// The place within that file.
@@ -57,7 +57,7 @@ struct Place {
 /// The write after which the check begins a new round. A home that was copied needs one: its files may be damaged, and those
 /// that a household shared have become separate copies.
 pub(crate) fn start_over() -> store::Write {
-    store::Write::Delete { space: SPACE, key: PLACE_KEY.to_vec() }
+    PLACE.unset()
 }
 
 /// Works until the node ends.
@@ -68,7 +68,7 @@ pub(crate) async fn run(handle: Handle) {
 }
 
 async fn run_rounds(handle: &Handle, period: Duration) -> Result<(), Failure> {
-    let mut place: Place = handle.with(|node| stored(node, PLACE_KEY)).await?;
+    let mut place: Place = handle.with(|node| PLACE.value(node.db()).unwrap_or_default()).await?;
     let mut is_first = true;
     loop {
         crate::run::rest::sleep_in_step(period).await;
@@ -118,15 +118,9 @@ async fn finish_round(handle: &Handle, place: Place, period: Duration) -> u64 {
 }
 
 async fn keep(handle: &Handle, place: &Place) {
-    if let Err(failure) = handle.keep_json(SPACE, PLACE_KEY, place).await {
+    if let Err(failure) = handle.commit(PLACE.set(place)).await {
         tracing::debug!("the place of the check is not stored: {failure}");
     }
-}
-
-/// One of this module's values; the default if there is none.
-fn stored<T: Default + serde::de::DeserializeOwned>(node: &Node, key: &[u8]) -> T {
-    let bytes = node.db().get(SPACE, key).ok().flatten();
-    bytes.and_then(|bytes| serde_json::from_slice(&bytes).ok()).unwrap_or_default()
 }
 
 /// The rest of a round.

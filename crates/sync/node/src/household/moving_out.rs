@@ -35,7 +35,7 @@ pub(super) fn has_somebody_moved_out(household: &Household) -> bool {
 
 /// Has this home accept other computers from its next start on, wherever that is and as far as the settings there allow it.
 pub async fn open_to_family(handle: &Handle) -> Result<(), Failure> {
-    handle.keep_json("node", crate::access::reach::HAS_INVITED_KEY, &true).await
+    handle.commit(crate::access::reach::HAS_INVITED.set(&())).await
 }
 
 /// Opens this node now, unless it is open or the settings forbid it.

@@ -38,10 +38,10 @@ pub fn restore(home: &Home, db: &Db) -> Result<(), Failure> {
         }
     }
 
-    let enter = |id: &AlbumId| Write::Put { space: "entered", key: id.0.to_vec(), value: Vec::new() };
+    let enter = |id: &AlbumId| crate::albums::entering::ENTERED.mark(id);
     let mut writes: Vec<Write> = kept.iter().map(enter).collect();
     for (id, shelf) in shelves_of(&chained, &kept, user) {
-        if db.get(succession::SPACE, &id.0).map_err(explain_read_error)?.is_none() {
+        if succession::SHELVES.try_get(db, &id).map_err(explain_read_error)?.is_none() {
             writes.push(succession::shelf_write(id, Some(shelf)));
         }
     }

@@ -117,7 +117,7 @@ fn find(
 
     for id in db.albums().map_err(explain_read_error)?.into_iter().map(AlbumId) {
         // The album that is followed in place of a hidden one decides what is kept.
-        if db.get(crate::succession::SPACE, &id.0).map_err(explain_read_error)?.is_some() {
+        if crate::succession::SHELVES.try_get(db, &id).map_err(explain_read_error)?.is_some() {
             continue;
         }
 
@@ -142,13 +142,13 @@ fn find(
             }
 
             // The originals of the trash are not fetched, so only those that were here can be missed.
-            let was_fetched = db.get(FETCHED, &file.0).map_err(explain_read_error)?.is_some();
+            let was_fetched = FETCHED.try_get(db, &file).map_err(explain_read_error)?.is_some();
             if in_trash && !was_fetched && (may_be_freed || !was_added_here) {
                 continue;
             }
 
             // What was freed before it went into the trash does not come back when the limit is lifted.
-            let is_awaited = db.get(AWAITED, &file.0).map_err(explain_read_error)?.is_some();
+            let is_awaited = AWAITED.try_get(db, &file).map_err(explain_read_error)?.is_some();
             let may_have_been_freed = is_awaited || (in_trash && has_other_copy);
             let was_here = was_added_here || home.join("bad").join(file.hex()).exists();
             let has_vanished = was_fetched || (was_here && !may_have_been_freed) || vanished.contains(&file);

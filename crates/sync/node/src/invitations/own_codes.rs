@@ -6,6 +6,7 @@
 //! internet bypasses the central, so `note_exchange_end` notes that result instead. News are told only while somebody
 //! watches.
 
+use crate::space::{IfUnreadable, Space};
 use central::Client;
 use central::proto::{MailboxEntry, MailboxKind, MailboxState};
 use crdt::fact::Role;
@@ -20,7 +21,7 @@ use crate::run::{Handle, Node, clock_ms};
 use messages::{Failure, News};
 
 /// The part of the home's database that holds the codes.
-const SPACE: &str = "invites";
+pub(crate) const CODES: Space<InviteId, OwnCode> = Space::json("invites", IfUnreadable::Absent);
 /// How long codes stay listed after they expire, in milliseconds: as long as the central lists them.
 const LISTED_MS: u64 = central::limits::MAILBOX_REST_MS;
 
@@ -82,16 +83,17 @@ impl OwnCode {
 
 /// Stores a code, durably.
 pub async fn store(handle: &Handle, code: &OwnCode) -> Result<(), Failure> {
-    handle.keep_json(SPACE, &code.id.0, code).await
+    handle.commit(CODES.put(&code.id, code)).await
 }
 
 /// All codes, in the order of their expiry. Those that are no longer listed are deleted.
 pub fn all(node: &Node) -> Vec<OwnCode> {
     let mut codes = Vec::new();
-    for (key, value) in node.db().scan(SPACE, b"").unwrap_or_default() {
-        match serde_json::from_slice::<OwnCode>(&value) {
-            Ok(code) if clock_ms() < code.until.saturating_add(LISTED_MS) => codes.push(code),
-            _ => node.delete(SPACE, &key),
+    for (id, code) in CODES.scan(node.db(), &()) {
+        if clock_ms() < code.until.saturating_add(LISTED_MS) {
+            codes.push(code);
+        } else {
+            node.queue(CODES.delete(&id));
         }
     }
     codes.sort_by_key(|code| (code.until, code.number));
@@ -132,7 +134,7 @@ fn update_state(node: &Node, mut code: OwnCode, mailbox: &MailboxEntry) {
     }
     code.state = state;
     if code != former_code {
-        node.put_json(SPACE, &code.id.0, &code);
+        node.queue(CODES.put(&code.id, &code));
     }
 }
 
@@ -161,7 +163,7 @@ pub(crate) async fn note_exchange_end(handle: &Handle, code: &OwnCode, state: Ma
         code.state = state;
         // For a code for several people, the user is told about each joiner by `seats::report_joined`.
         code.is_end_reported = code.uses == 1 && report_end(node, &code, state);
-        node.put_json(SPACE, &code.id.0, &code);
+        node.queue(CODES.put(&code.id, &code));
         node.central.client.clone().filter(|_| !code.is_direct)
     };
     if let Ok(Some(client)) = handle.with(note_end).await {

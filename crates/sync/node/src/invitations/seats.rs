@@ -10,7 +10,7 @@ use central::proto::{MailboxEntry, MailboxState};
 use crdt::Album;
 use crdt::id::{Digest, InviteId, UserId};
 
-use super::answer::{SPACE, SeatNote, TakenSeat};
+use super::answer::{SEAT_NOTES, SeatNote, TakenSeat};
 use super::invite::Invite;
 use super::own_codes::OwnCode;
 use crate::news;
@@ -70,9 +70,7 @@ fn read_note(node: &Node, id: &InviteId) -> Result<Option<SeatNote>, store::Read
     if let Some(note) = node.codes.unsaved_notes.get(id) {
         return Ok(Some(note.clone()));
     }
-    let ended = SeatNote { first_message: Digest([0; 32]), is_over: true, until: 0 };
-    let stored = node.db().get(SPACE, &id.0)?;
-    Ok(stored.map(|bytes| serde_json::from_slice(&bytes).unwrap_or(ended)))
+    SEAT_NOTES.try_get(node.db(), id)
 }
 
 /// The users who joined by an invite, the first one first, including those whose membership is not valid yet.

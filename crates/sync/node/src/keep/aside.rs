@@ -5,6 +5,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::io;
 use std::path::{Path, PathBuf};
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::{BlobHash, UserId};
 use messages::{Code, Failure};
 use platform::deleting::{Permit, Reason};
@@ -16,6 +17,14 @@ use crate::household::Household;
 use crate::news;
 use crate::run::{Handle, Node, Snapshot};
 
+/// The notices that are still to be sent by this channel, each under its hash.
+pub(crate) const UNTOLD_BY_DESKTOP: Space<[u8; 32], String> =
+    Space::plain("aside-untold-desktop", IfUnreadable::Absent);
+
+/// The notices that are still to be sent by this channel, each under its hash.
+pub(crate) const UNTOLD_BY_NTFY: Space<[u8; 32], String> =
+    Space::plain("aside-untold-ntfy", IfUnreadable::Absent);
+
 /// The folder of a home that has them.
 pub const FOLDER: &str = "set-aside";
 /// The names of its folders with purged photos, and with the trash of an album that was quit, end so.
@@ -24,19 +33,18 @@ pub const ENDINGS_OF_REMOVED: [&str; 2] = ["-purged", "-trash"];
 pub const MARK_OF_PERSON: &str = ".person";
 
 /// The database's space with the name of the first adder of each file that was set aside. It outlasts the album.
-const ADDERS: &str = "aside-adders";
+pub(crate) const ADDERS: Space<BlobHash, String> = Space::plain("aside-adders", IfUnreadable::Absent);
 
 /// Remembers who first added a file that is being set aside, unless that is this user.
 pub(crate) fn note_adder(node: &Node, file: BlobHash, adder: UserId) {
     if node.user() != Some(adder) {
-        node.put(ADDERS, &file.0, node.name_of(&adder).into_bytes());
+        node.queue(ADDERS.put(&file, &node.name_of(&adder)));
     }
 }
 
 /// The name of that member. Blocks.
 pub(crate) fn noted_adder(node: &Snapshot, file: BlobHash) -> Option<String> {
-    let name = node.db().get(ADDERS, &file.0).ok()??;
-    String::from_utf8(name).ok()
+    ADDERS.get(node.db(), &file)
 }
 
 /// For an error of the disk.
@@ -51,30 +59,29 @@ pub fn failure(error: io::Error) -> Failure {
 }
 
 /// The database's space with the notices that a channel has yet to deliver, by the hashes of their texts.
-fn space_of(channel: Channel) -> &'static str {
+fn space_of(channel: Channel) -> Space<[u8; 32], String> {
     match channel {
-        Channel::Desktop => "aside-untold-desktop",
-        Channel::Ntfy => "aside-untold-ntfy",
+        Channel::Desktop => UNTOLD_BY_DESKTOP,
+        Channel::Ntfy => UNTOLD_BY_NTFY,
     }
 }
 
 /// Tells of files that were set aside while no command waited: as news now, and by one notice.
 pub fn tell(node: &Node, text: String) {
     for channel in [Channel::Desktop, Channel::Ntfy] {
-        node.put(space_of(channel), blake3::hash(text.as_bytes()).as_bytes(), text.clone().into_bytes());
+        node.queue(space_of(channel).put(blake3::hash(text.as_bytes()).as_bytes(), &text));
     }
     news::warn(node, format!("{text}; see \0/storage"));
 }
 
 /// The texts that a channel has yet to deliver.
 pub fn untold(node: &Snapshot, channel: Channel) -> Vec<String> {
-    let stored = node.db().scan(space_of(channel), b"").unwrap_or_default();
-    stored.into_iter().filter_map(|(_, text)| String::from_utf8(text).ok()).collect()
+    space_of(channel).scan(node.db(), &()).into_iter().map(|(_, text)| text).collect()
 }
 
 /// Notes that a channel has delivered one of them.
 pub fn note_told(node: &Node, channel: Channel, text: &str) {
-    node.delete(space_of(channel), blake3::hash(text.as_bytes()).as_bytes());
+    node.queue(space_of(channel).delete(blake3::hash(text.as_bytes()).as_bytes()));
 }
 
 fn folders_of(home: &Path) -> Vec<PathBuf> {

@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use crate::space::{IfUnreadable, Marks, Space};
 use crdt::id::BlobHash;
 use decoder::explain::ExplainedError as _;
 use engine::Policy;
@@ -13,7 +14,7 @@ use crate::common::blocking;
 use crate::run::{Handle, Snapshot};
 
 /// The database's space with a key for each of the user's originals that was freed, and that is to come back.
-pub(crate) const AWAITED: &str = "awaited";
+pub(crate) const AWAITED: Marks<BlobHash> = Space::marks("awaited", IfUnreadable::Absent);
 
 /// Remembers which of the user's originals are absent when a limit is lifted, so that they are not taken to have vanished.
 pub(crate) async fn note_awaited(handle: &Handle) -> Result<(), Failure> {
@@ -25,7 +26,7 @@ pub(crate) async fn note_awaited(handle: &Handle) -> Result<(), Failure> {
             for view in album.images().filter(|view| Some(view.user) == me && view.image.shape.is_some()) {
                 let file = view.image.hash;
                 if !node.engine.is_here(&file) && !policy.freed.contains(&(album.id(), file)) {
-                    writes.push(Write::Put { space: AWAITED, key: file.0.to_vec(), value: Vec::new() });
+                    writes.push(AWAITED.mark(&file));
                 }
             }
         }
@@ -50,15 +51,15 @@ pub(crate) fn awaited_under(node: &Snapshot, next: &Policy) -> Vec<Write> {
     }
 
     files.retain(|file| !node.engine.is_here(file) && !present.pinned.contains(file));
-    files.iter().map(|file| Write::Put { space: AWAITED, key: file.0.to_vec(), value: Vec::new() }).collect()
+    files.iter().map(|file| AWAITED.mark(file)).collect()
 }
 
 /// Forgets those of them that have come back. Blocks.
 pub(crate) fn forget_arrived(db: &Db, blobs: &Blobs) {
     let mut writes = Vec::new();
-    for (key, _) in db.scan(AWAITED, b"").unwrap_or_default() {
-        if key.first_chunk::<32>().is_some_and(|file| blobs.has(file)) {
-            writes.push(Write::Delete { space: AWAITED, key });
+    for (file, ()) in AWAITED.scan(db, &()) {
+        if blobs.has(&file.0) {
+            writes.push(AWAITED.delete(&file));
         }
     }
 

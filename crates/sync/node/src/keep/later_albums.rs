@@ -1,20 +1,22 @@
 //! What is kept of an album that is new on this computer: all, unless `storage keep previews --all-albums` was typed.
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::id::AlbumId;
 use messages::Failure;
 
-use super::{CHOICES, album_key, change_policy};
+use super::{PREVIEWS_ONLY, change_policy};
 use crate::run::{Handle, Node, Snapshot};
 
-const KEY: &[u8] = b"later-albums-keep-previews";
+pub(crate) const KEEP_PREVIEWS: Single<bool> =
+    Space::json("keep", IfUnreadable::Absent).under(b"later-albums-keep-previews");
 
 /// Stores the choice. It changes no album that is here.
 pub async fn choose(handle: &Handle, previews_only: bool) -> Result<(), Failure> {
-    handle.keep_json(CHOICES, KEY, &previews_only).await
+    handle.commit(KEEP_PREVIEWS.set(&previews_only)).await
 }
 
 pub(crate) fn keep_previews(node: &Snapshot) -> bool {
-    node.db().get(CHOICES, KEY).ok().flatten().is_some_and(|json| json == b"true")
+    KEEP_PREVIEWS.value(node.db()) == Some(true)
 }
 
 /// Call it before the album is noted as entered.
@@ -28,7 +30,7 @@ pub(crate) fn on_entering(node: &mut Node, album: AlbumId) {
     policy.previews_only.insert(album);
     let now = node.now();
     node.engine.set_policy(now, policy);
-    node.put(CHOICES, &album_key(&album), Vec::new());
+    node.queue(PREVIEWS_ONLY.mark(&album));
 
     // A change that is under way has read the policy before, and will put that back.
     if node.keep.choosing.try_lock().is_err() {

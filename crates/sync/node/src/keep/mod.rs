@@ -20,6 +20,8 @@ mod tending;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::space::Single;
+use crate::space::{IfUnreadable, Marks, Space};
 use crdt::id::{AlbumId, BlobHash};
 use decoder::explain::ExplainedError as _;
 use engine::{Engine, Policy, ProofRule};
@@ -40,10 +42,13 @@ pub use freeing::{Freed, free_replaced_edits, free_with_reasons, left_to_one_per
 pub use tending::borrow;
 pub(crate) use tending::{start, store_receipts_while_partial};
 
-/// The database's spaces: the user's choices, and what other devices hold.
-const CHOICES: &str = "keep";
-const RECEIPTS: &str = "receipts";
-const LIMITS_KEY: &[u8] = b"limits";
+/// The three parts of the [`Policy`].
+pub(crate) const PREVIEWS_ONLY: Marks<AlbumId> = Space::marks("keep", IfUnreadable::Absent).under(b"a");
+pub(crate) const PINNED: Marks<BlobHash> = Space::marks("keep", IfUnreadable::Absent).under(b"p");
+pub(crate) const FREED: Marks<(AlbumId, BlobHash)> = Space::marks("keep", IfUnreadable::Absent).under(b"f");
+/// Who has which files. The engine has their format.
+pub(crate) const RECEIPTS: Space<Vec<u8>, Vec<u8>> = Space::plain("receipts", IfUnreadable::Absent);
+pub(crate) const LIMITS: Single<Limits> = Space::json("keep", IfUnreadable::Absent).under(b"limits");
 /// Choices that are stored in one transaction. Edits wait for it.
 pub(crate) const WRITES_AT_ONCE: usize = 8192;
 
@@ -137,7 +142,7 @@ impl Node {
 
         for key in Engine::receipt_keys(files) {
             if !keys_read.contains(&key) {
-                if let Some(value) = db.get(RECEIPTS, &key).map_err(explain_read_error)? {
+                if let Some(value) = RECEIPTS.try_get(&db, &key).map_err(explain_read_error)? {
                     engine.load_receipts(&key, &value);
                 }
                 Arc::make_mut(keys_read).insert(key);
@@ -150,7 +155,7 @@ impl Node {
     pub(crate) fn read_all_receipts(&mut self) -> Result<(), Failure> {
         let Some(keys_read) = self.keep.receipts_read.clone() else { return Ok(()) };
 
-        for (key, value) in self.db().scan(RECEIPTS, b"").map_err(explain_read_error)? {
+        for (key, value) in RECEIPTS.try_scan(self.db(), &()).map_err(explain_read_error)? {
             // What was read earlier may have changed in the engine since.
             if !keys_read.contains(&key) {
                 self.engine.load_receipts(&key, &value);
@@ -163,18 +168,12 @@ impl Node {
 
 /// What the user has chosen to keep, and the limits if any were set.
 pub(crate) fn read_choices(db: &Db) -> Result<(Policy, Option<Limits>), Failure> {
-    let mut limits = None;
     let mut policy = Policy::default();
-    for (key, value) in db.scan(CHOICES, b"").map_err(explain_read_error)? {
-        let Some((kind, ids)) = key.split_first() else { continue };
-        match (kind, ids.as_chunks::<32>().0) {
-            (b'a', [album]) => drop(policy.previews_only.insert(AlbumId(*album))),
-            (b'p', [blob]) => drop(policy.pinned.insert(BlobHash(*blob))),
-            (b'f', [album, blob]) => drop(policy.freed.insert((AlbumId(*album), BlobHash(*blob)))),
-            _ if key == LIMITS_KEY => limits = serde_json::from_slice(&value).ok(),
-            _ => {}
-        }
-    }
+    policy.previews_only.extend(PREVIEWS_ONLY.try_keys(db).map_err(explain_read_error)?);
+    policy.pinned.extend(PINNED.try_keys(db).map_err(explain_read_error)?);
+    policy.freed.extend(FREED.try_keys(db).map_err(explain_read_error)?);
+
+    let limits = LIMITS.try_value(db).map_err(explain_read_error)?;
     Ok((policy, limits))
 }
 
@@ -183,7 +182,7 @@ pub(crate) fn stored_receipts(db: &Db) -> Result<impl Fn(&BlobHash) -> bool + us
     // This engine only reads the receipts, so its settings do not matter.
     let mut engine =
         Engine::new(engine::Config { strategy: engine::Strategy::Op, anti_entropy: false }, [0; 32]);
-    for (key, value) in db.scan(RECEIPTS, b"").map_err(explain_read_error)? {
+    for (key, value) in RECEIPTS.try_scan(db, &()).map_err(explain_read_error)? {
         engine.load_receipts(&key, &value);
     }
     Ok(move |file: &BlobHash| engine.has_any_receipt(file))
@@ -198,23 +197,11 @@ pub fn waits_for_disk(node: &Snapshot, blob: &BlobHash) -> bool {
     node.keep.is_disk_the_limit && node.engine.lacks_room(blob)
 }
 
-/// The keys under which a policy is stored: a letter for the kind, then the ids.
-fn keys_of(policy: &Policy) -> BTreeSet<Vec<u8>> {
-    let albums = policy.previews_only.iter().map(album_key);
-    let pinned = policy.pinned.iter().map(|blob| [&b"p"[..], &blob.0].concat());
-    let freed = policy.freed.iter().map(|(album, blob)| [&b"f"[..], &album.0, &blob.0].concat());
-    albums.chain(pinned).chain(freed).collect()
-}
-
-fn album_key(album: &AlbumId) -> Vec<u8> {
-    [&b"a"[..], &album.0].concat()
-}
-
 fn writes_between(before: &Policy, after: &Policy) -> Vec<Write> {
-    let (old_keys, keys) = (keys_of(before), keys_of(after));
-    let put = |key: &Vec<u8>| Write::Put { space: CHOICES, key: key.clone(), value: Vec::new() };
-    let delete = |key: &Vec<u8>| Write::Delete { space: CHOICES, key: key.clone() };
-    keys.difference(&old_keys).map(put).chain(old_keys.difference(&keys).map(delete)).collect()
+    let mut writes = PREVIEWS_ONLY.changes(before.previews_only.iter(), after.previews_only.iter());
+    writes.extend(PINNED.changes(before.pinned.iter(), after.pinned.iter()));
+    writes.extend(FREED.changes(before.freed.iter(), after.freed.iter()));
+    writes
 }
 
 /// Changes the policy, and returns when that is on the disk and the downloads follow it.
@@ -268,13 +255,13 @@ pub async fn change_limits(
     if had_limit && limits.bytes.is_none() {
         awaited::note_awaited(handle).await?;
     }
-    handle.keep_json(CHOICES, LIMITS_KEY, &limits).await
+    handle.commit(LIMITS.set(&limits)).await
 }
 
 /// Stores the receipts that have changed, and returns the number of values. `is_last` says that the node is ending.
 pub(crate) fn store_receipts(node: &mut Node, is_last: bool) -> usize {
     let values = node.engine.take_receipts(clock_ms(), is_last).into_iter();
-    let writes: Vec<Write> = values.map(|(key, value)| Write::Put { space: RECEIPTS, key, value }).collect();
+    let writes: Vec<Write> = values.map(|(key, value)| RECEIPTS.put(&key, &value)).collect();
     let count = writes.len();
     if count == 0 {
         return 0;

@@ -6,13 +6,14 @@
 //!
 //! A merge of a backup takes only ops, files and revocations, whose forms have never changed.
 
+use crate::space::Plain as _;
 use decoder::explain::ExplainedError as _;
 use engine::NewsRecord;
 use messages::Failure;
 use store::{Db, ReadError, Write};
 
 use crate::access::shut_out::{Removal, member_news_write};
-use crate::discovery::central::UNANNOUNCED_SPACE;
+use crate::discovery::central::UNANNOUNCED;
 use crate::explain_read_error;
 
 /// The space in which version 0.1.2 keeps the removals that their albums lack.
@@ -21,7 +22,7 @@ const TOLD_REMOVALS: &str = "told-removals";
 const MEMBER_LISTS: &str = "member-lists";
 
 /// Brings a home's values up to date, durably. Blocks.
-pub(crate) fn migrate(db: &Db) -> Result<(), Failure> {
+pub fn migrate(db: &Db) -> Result<(), Failure> {
     let mut writes = convert_told_removals(db).map_err(explain_read_error)?;
     writes.extend(convert_member_lists(db).map_err(explain_read_error)?);
     if writes.is_empty() {
@@ -56,7 +57,7 @@ fn convert_member_lists(db: &Db) -> Result<Vec<Write>, ReadError> {
     for (album, json) in db.scan(MEMBER_LISTS, b"")? {
         let record: serde_json::Value = serde_json::from_slice(&json).unwrap_or_default();
         if record["unannounced_since_ms"].is_u64() {
-            writes.push(Write::Put { space: UNANNOUNCED_SPACE, key: album.clone(), value: vec![1] });
+            writes.extend(crdt::id::AlbumId::from_stored(&album).map(|album| UNANNOUNCED.mark(&album)));
         }
         writes.push(Write::Delete { space: MEMBER_LISTS, key: album });
     }
@@ -113,7 +114,7 @@ mod tests {
     /// The numbers of values in the two old spaces, and in the two new ones.
     fn counts(home: &Home) -> [usize; 4] {
         let (db, _) = Db::open(home).unwrap();
-        [TOLD_REMOVALS, MEMBER_LISTS, "member-news", UNANNOUNCED_SPACE]
+        [TOLD_REMOVALS, MEMBER_LISTS, "member-news", "unannounced-members"]
             .map(|space| db.scan(space, b"").unwrap().len())
     }
 
@@ -131,7 +132,7 @@ mod tests {
         let news = db.scan("member-news", &album.0).unwrap();
         let Ok(NewsRecord::Detached(op)) = serde_json::from_slice(&news[0].1) else { panic!("{news:?}") };
         assert_eq!(op.check().unwrap().changes[0].user, author(2).user());
-        assert_eq!(db.get(UNANNOUNCED_SPACE, &[3; 32]).unwrap(), Some(vec![1]));
+        assert!(UNANNOUNCED.has(&db, &AlbumId([3; 32])));
         drop(db);
         assert_eq!(counts(&home), [0, 0, 1, 1]);
     }

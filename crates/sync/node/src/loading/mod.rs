@@ -25,7 +25,7 @@ use messages::Failure;
 use crate::run::Handle;
 
 pub use crate::common::WholeHome;
-pub(crate) use migration::migrate;
+pub use migration::migrate;
 pub use one_album::{AlbumUse, OneAlbum};
 pub(crate) use rest::load_rest_when_needed;
 pub(crate) use stubs::Stubs;

@@ -3,7 +3,10 @@
 //! Besides the albums, the database has small values by key, in named parts called *spaces*. A value that cannot be parsed is
 //! skipped; an error of the database itself stops the start.
 
-use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
+use crate::access::blocked_devices::{BLOCKED_DEVICES, BLOCKED_USERS};
+use crate::albums::entering::{CURRENT_ALBUM, ENTERED, SEEN_OP_COUNTS};
+use crate::common::known_device::KNOWN_DEVICES;
+use crdt::id::{AlbumId, BlobHash};
 use engine::Event;
 use messages::{Code, Failure};
 
@@ -18,20 +21,17 @@ impl Node {
         self.readable.keep.load(&db, &self.readable.handle.blobs, &mut self.readable.engine, now)?;
         self.read_receipts_of(&[])?;
         // The albums that the user has entered, even if nothing of them has arrived yet.
-        self.entered_albums = self.read_ids("entered")?.map(AlbumId).collect();
+        self.entered_albums = ENTERED.try_keys(&db).map_err(explain_read_error)?.into_iter().collect();
         self.load_blocked()?;
         self.follow_offline_switch();
         self.load_seen_op_counts()?;
         self.load_uninvited().map_err(explain_read_error)?;
-        for (key, value) in self.read_space("verified")? {
-            self.findings.load(key, &value);
-        }
+        self.findings.load(&db).map_err(explain_read_error)?;
         self.load_devices()?;
         self.new_devices = crate::account::new_devices::NewDevices::load(&db);
         // Reading them now means that a home is known before it can be removed.
         self.housemates.current(self);
-        let current_album = self.db().get("node", b"album").map_err(explain_read_error)?;
-        self.current_album = current_album.and_then(|bytes| bytes.try_into().ok()).map(AlbumId);
+        self.current_album = CURRENT_ALBUM.try_value(&db).map_err(explain_read_error)?;
         crate::succession::load(self).map_err(explain_read_error)?;
         crate::run::releasing_memory(|| self.load_album_contents(need))?;
         let user = self.account.as_ref().map(|account| account.certificate.user());
@@ -44,9 +44,10 @@ impl Node {
 
     /// The devices and users that this user has blocked.
     fn load_blocked(&mut self) -> Result<(), Failure> {
-        self.blocked_devices = self.read_ids("blocked")?.map(PublicKey).collect();
-        for user in self.read_ids("blocked-users")? {
-            self.gate.set_user_blocked(UserId(user), true);
+        self.blocked_devices =
+            BLOCKED_DEVICES.try_keys(self.db()).map_err(explain_read_error)?.into_iter().collect();
+        for user in BLOCKED_USERS.try_keys(self.db()).map_err(explain_read_error)? {
+            self.gate.set_user_blocked(user, true);
         }
         Ok(())
     }
@@ -55,10 +56,10 @@ impl Node {
     fn load_seen_op_counts(&mut self) -> Result<(), Failure> {
         // This space also has the arrival times of single ops, which grow with each album's history. So it is not scanned.
         for id in self.db().albums().map_err(explain_read_error)? {
-            let stored = self.db().get("seen", &id).map_err(explain_read_error)?;
-
-            if let Some(bytes) = stored.and_then(|value| value.try_into().ok()) {
-                self.seen_op_counts.insert(AlbumId(id), u64::from_be_bytes(bytes));
+            if let Some(count) =
+                SEEN_OP_COUNTS.try_get(self.db(), &AlbumId(id)).map_err(explain_read_error)?
+            {
+                self.seen_op_counts.insert(AlbumId(id), count);
             }
         }
         Ok(())
@@ -66,10 +67,8 @@ impl Node {
 
     /// The members' devices with their addresses, and who is shut out.
     fn load_devices(&mut self) -> Result<(), Failure> {
-        let known_devices = self.read_space("devices")?.into_iter().filter_map(|(key, value)| {
-            Some((PublicKey(key.try_into().ok()?), serde_json::from_slice(&value).ok()?))
-        });
-        self.known_devices = known_devices.collect();
+        self.known_devices =
+            KNOWN_DEVICES.try_scan(self.db(), &()).map_err(explain_read_error)?.into_iter().collect();
 
         self.shut_out = crate::access::shut_out::ShutOut::load(self.db()).map_err(explain_read_error)?;
         self.load_member_news().map_err(explain_read_error)?;
@@ -119,15 +118,6 @@ impl Node {
             crate::albums::has_stored_quit(db, id)
         });
         Ok(())
-    }
-
-    /// The keys of a space, as far as they have the length of an id.
-    fn read_ids(&self, space: &'static str) -> Result<impl Iterator<Item = [u8; 32]> + use<>, Failure> {
-        Ok(self.read_space(space)?.into_iter().filter_map(|(key, _)| key.try_into().ok()))
-    }
-
-    fn read_space(&self, space: &'static str) -> Result<Vec<store::KeyValue>, Failure> {
-        self.db().scan(space, b"").map_err(explain_read_error)
     }
 }
 

@@ -13,6 +13,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use crate::space::{IfUnreadable, Space};
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, PublicKey};
 use crdt::note::Field;
@@ -29,7 +30,7 @@ use crate::news;
 use crate::run::{Handle, Node, Origin, Snapshot, clock_ms};
 
 /// The database's space for the records, by album.
-pub(crate) const SPACE: &str = "overruled";
+pub(crate) const RECORDS: Space<AlbumId, Record> = Space::json("overruled", IfUnreadable::Remade).per_album();
 /// A sync is over when nothing has come for this long, and the linked members have the same album.
 const QUIET: Duration = Duration::from_millis(700);
 /// After a pause of this length it is over in any case.
@@ -89,13 +90,13 @@ fn record_of(node: &mut Node, album: AlbumId) -> &mut Record {
     let db = node.db().clone();
 
     // Without its record, the user is only told once more.
-    let stored = move || serde_json::from_slice(&db.get(SPACE, &album.0).ok()??).ok();
+    let stored = move || RECORDS.get(&db, &album);
     node.overruled.records.entry(album).or_insert_with(|| stored().unwrap_or_default())
 }
 
 fn store_record(node: &Node, album: AlbumId) {
     if let Some(record) = node.overruled.records.get(&album) {
-        node.put_json(SPACE, &album.0, record);
+        node.queue(RECORDS.put(&album, record));
     }
 }
 

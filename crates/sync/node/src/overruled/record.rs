@@ -95,7 +95,7 @@ impl Findings {
 
 #[derive(Default, Serialize, Deserialize)]
 #[serde(default)]
-pub(super) struct Record {
+pub(crate) struct Record {
     /// So many of the album's ops are known to have overruled nothing but `findings`.
     pub(super) tested_ops: u64,
     findings: Findings,

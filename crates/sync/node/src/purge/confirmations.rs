@@ -5,6 +5,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Instant;
 
+use crate::space::{IfUnreadable, Marks, Space};
 use crdt::id::{AlbumId, BlobHash, HeaderHash, PublicKey, UserId};
 use crdt::purge::PurgedUnasked;
 use crdt::shared::Shared;
@@ -17,16 +18,16 @@ use crate::keep::aside;
 use crate::run::{Handle, Snapshot};
 
 /// The database's space with a key for each confirmation: the file, the op of its purge, and the adder.
-const SPACE: &str = "purged-confirmed";
+pub(crate) const GIVEN: Marks<(PurgedFile, UserId)> = Space::marks("purged-confirmed", IfUnreadable::Absent);
 /// The space with such a key for each photo that a computer of its adder lacks.
-const LACKED: &str = "purged-lacked";
+pub(crate) const LACKED: Marks<(PurgedFile, UserId)> = Space::marks("purged-lacked", IfUnreadable::Absent);
 /// The space with such a key for each of the user's own photos that another album shows, and that was read and found sound.
-const READ: &str = "purged-read";
+pub(crate) const READ: Marks<(PurgedFile, UserId)> = Space::marks("purged-read", IfUnreadable::Absent);
 /// Most photos in a request. With the most ops it stays below the limit of a request's size.
 pub(super) const PHOTOS_MAX: usize = 128;
 
 /// A file, and the op of its purge.
-pub(super) type PurgedFile = (BlobHash, HeaderHash);
+pub(crate) type PurgedFile = (BlobHash, HeaderHash);
 
 #[derive(Default, Clone)]
 pub(super) struct Confirmations {
@@ -42,7 +43,7 @@ pub(super) struct Confirmations {
 impl Confirmations {
     pub(super) fn load(db: &Db) -> Self {
         Confirmations {
-            given: read_space(db, SPACE).into(),
+            given: read_space(db, GIVEN).into(),
             lacked: read_space(db, LACKED).into(),
             read: read_space(db, READ).into(),
             ..Confirmations::default()
@@ -62,14 +63,8 @@ impl Confirmations {
     }
 }
 
-fn read_space(db: &Db, space: &'static str) -> BTreeSet<(PurgedFile, UserId)> {
-    let mut photos = BTreeSet::new();
-    for (key, _) in db.scan(space, b"").unwrap_or_default() {
-        if let [file, purge, adder] = key.as_chunks::<32>().0 {
-            photos.insert(((BlobHash(*file), HeaderHash(*purge)), UserId(*adder)));
-        }
-    }
-    photos
+fn read_space(db: &Db, space: Marks<(PurgedFile, UserId)>) -> BTreeSet<(PurgedFile, UserId)> {
+    space.scan(db, &()).into_iter().map(|(photo, ())| photo).collect()
 }
 
 fn user_of(engine: &Engine, peer: PublicKey) -> Option<UserId> {
@@ -133,12 +128,12 @@ impl Purging {
         let Some(user) = user_of(engine, peer) else { return };
         for (file, purge) in lacked {
             if self.confirmations.lacked.insert(((file, purge), user)) {
-                self.effects.store(LACKED, &[file.0, purge.0, user.0].concat(), &true);
+                self.effects.writes.push(LACKED.mark(&((file, purge), user)));
             }
         }
         for (file, purge) in kept {
             if self.confirmations.given.insert(((file, purge), user)) {
-                self.effects.store(SPACE, &[file.0, purge.0, user.0].concat(), &true);
+                self.effects.writes.push(GIVEN.mark(&((file, purge), user)));
                 self.confirmations.are_applied = false;
                 self.wake.notify_one();
             }
@@ -163,7 +158,7 @@ pub(super) async fn read_shown_photos(handle: &Handle) -> Result<(), Failure> {
     for (file, purge, adder) in unread {
         let note = move |purging: &mut Purging, _: &mut Engine, _| {
             purging.confirmations.read.insert(((file, purge), adder));
-            purging.effects.store(READ, &[file.0, purge.0, adder.0].concat(), &true);
+            purging.effects.writes.push(READ.mark(&((file, purge), adder)));
             purging.wake.notify_one();
         };
 

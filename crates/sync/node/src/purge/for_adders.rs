@@ -10,6 +10,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::time::Duration;
 
+use crate::space::{IfUnreadable, Marks, Space};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash, UserId};
@@ -17,7 +18,6 @@ use crdt::keys::user_id;
 use crdt::purge::PurgedUnasked;
 use decoder::explain::ExplainedError as _;
 use messages::Failure;
-use store::Write;
 
 use super::own_photos::KeptPhoto;
 use crate::account::program_versions;
@@ -26,7 +26,7 @@ use crate::custody::Custody;
 use crate::run::{Handle, Snapshot};
 
 /// The database's space with a key for each file that this computer has proved to another.
-const PROVED: &str = "proved";
+pub(crate) const PROVED: Marks<BlobHash> = Space::marks("proved", IfUnreadable::Means(|| ()));
 /// The pause between two questions to an adder's computer while a command waits for its word.
 const QUESTION_PAUSE: Duration = Duration::from_millis(100);
 
@@ -83,7 +83,7 @@ impl<'a> HomeCopies<'a> {
         Evidence {
             is_confirmed: false,
             // A record that cannot be read counts as a proof.
-            was_proof: !matches!(self.node.db().get(PROVED, &file.0), Ok(None)),
+            was_proof: PROVED.has(self.node.db(), file),
             adder_lacks_it: self.custody.is_lacked_by(adder, file),
             can_be_confirmed: self.confirming.contains(&adder),
         }
@@ -109,9 +109,8 @@ impl<'a> HomeCopies<'a> {
 pub(crate) async fn note_proofs(handle: &Handle, files: Vec<BlobHash>) -> Result<(), Failure> {
     let db = handle.with(|node| node.db().clone()).await?;
     let store = move || {
-        let new_files = files.iter().filter(|file| !matches!(db.get(PROVED, &file.0), Ok(Some(_))));
-        let writes =
-            new_files.map(|file| Write::Put { space: PROVED, key: file.0.to_vec(), value: Vec::new() });
+        let new_files = files.iter().filter(|file| !matches!(PROVED.try_get(&db, file), Ok(Some(_))));
+        let writes = new_files.map(|file| PROVED.mark(file));
         db.commit_wait(writes.collect())
     };
     blocking(store).await.map_err(|error| error.failure())?;

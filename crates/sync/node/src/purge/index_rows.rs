@@ -2,6 +2,7 @@
 //!
 //! At a start all purged files are due again. A stored *mark* of those that have left the index spares it the pass.
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::id::BlobHash;
 use crdt::shared::SharedSet;
 use engine::Engine;
@@ -11,8 +12,8 @@ use super::Purging;
 use crate::common::blocking;
 use crate::run::Handle;
 
-/// The key of the mark among the node's small values.
-const MARK_KEY: &[u8] = b"purge-index-mark";
+/// The mark of the files that the features have forgotten.
+pub(crate) const MARK: Single<u64> = Space::json("node", IfUnreadable::Remade).under(b"purge-index-mark");
 
 #[derive(Default, Clone)]
 pub(super) struct IndexRows {
@@ -55,8 +56,7 @@ impl Purging {
         for album in engine.all_albums() {
             mark = self.purger.ops_of(&album.id()).map(|op| op.0).fold(mark, add_hash);
         }
-        let stored = db.get("node", MARK_KEY).ok().flatten();
-        if stored.and_then(|bytes| serde_json::from_slice::<u64>(&bytes).ok()) == Some(mark) {
+        if MARK.value(db) == Some(mark) {
             self.index_rows.due = SharedSet::default();
             return None;
         }
@@ -76,7 +76,7 @@ pub(super) async fn forget(handle: &Handle) {
     let noted = super::with(handle, move |purging, _, _| match result {
         Ok(files) => {
             files.iter().for_each(|file| _ = purging.index_rows.due.remove(file));
-            purging.effects.store("node", MARK_KEY, &mark);
+            purging.effects.writes.push(MARK.set(&mark));
         }
         Err(error) => purging.warn_once(&error),
     });

@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::Path;
 use std::time::{Duration, Instant};
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::{AlbumId, BlobHash, HeaderHash, UserId};
 use crdt::purge::PurgedUnasked;
 use engine::purge::Progress;
@@ -17,7 +18,8 @@ use crate::keep::aside;
 use crate::run::{Handle, Node, Snapshot, clock_ms};
 
 /// The database's space that says for a purge since when this computer knows that it lacks photos of it, in milliseconds since 1970.
-const ABSENT_SINCE: &str = "purged-absent-since";
+pub(crate) const ABSENT_SINCE: Space<HeaderHash, u64> =
+    Space::json("purged-absent-since", IfUnreadable::Absent);
 /// For how long such photos are named. The user may not want them back.
 const NAMED_MS: u64 = 90 * DAY_MS;
 /// Longest time that [`catch_up_with_purges`] waits.
@@ -45,14 +47,13 @@ pub struct KeptFor {
 
 /// Begins the time for which the absent photos of a purge are named, unless it runs already.
 pub(super) fn note_absence(node: &Node, purge: HeaderHash) {
-    if matches!(node.db().get(ABSENT_SINCE, &purge.0), Ok(None)) {
-        node.put(ABSENT_SINCE, &purge.0, clock_ms().to_string().into_bytes());
+    if matches!(ABSENT_SINCE.try_get(node.db(), &purge), Ok(None)) {
+        node.queue(ABSENT_SINCE.put(&purge, &clock_ms()));
     }
 }
 
 fn is_recent(node: &Snapshot, purge: HeaderHash) -> bool {
-    let stored = node.db().get(ABSENT_SINCE, &purge.0).ok().flatten();
-    let since = stored.and_then(|bytes| serde_json::from_slice::<u64>(&bytes).ok());
+    let since = ABSENT_SINCE.get(node.db(), &purge);
 
     since.is_none_or(|since| clock_ms().saturating_sub(since) < NAMED_MS)
 }

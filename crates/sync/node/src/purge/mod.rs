@@ -5,14 +5,14 @@
 //!
 //! The logic is methods of `Purging`, which get the engine and leave `Effects`. `with` carries those out on the node.
 
-mod confirmations;
+pub(crate) mod confirmations;
 pub mod for_adders;
-mod index_rows;
+pub(crate) mod index_rows;
 pub mod keepers;
 pub mod own_photos;
 pub mod removed_files;
-mod reports;
-mod stored_timers;
+pub(crate) mod reports;
+pub(crate) mod stored_timers;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -83,13 +83,6 @@ struct Effects {
     clears_stage: bool,
 }
 
-impl Effects {
-    fn store(&mut self, space: &'static str, key: &[u8], value: &impl serde::Serialize) {
-        let value = serde_json::to_vec(value).expect("plain data has a JSON text");
-        self.writes.push(Write::Put { space, key: key.to_vec(), value });
-    }
-}
-
 /// Does work on the node's loop, with the engine and its time, and then carries out the effects.
 async fn with<T: Send + 'static>(
     handle: &Handle,
@@ -119,7 +112,7 @@ fn on_loop<T>(node: &mut Node, work: impl FnOnce(&mut Purging, &mut Engine, u64)
 impl Purging {
     /// Reads what earlier runs have stored. What is lost or damaged only makes the waits longer.
     pub(crate) fn load(db: &Db, now: u64, user: Option<UserId>) -> Self {
-        let text = stored_timers::read(|key| db.get(stored_timers::SPACE, key).ok().flatten());
+        let text = stored_timers::read(db);
         let timers = serde_json::from_slice(&text).ok();
         let mut purger = Purger::new(now, timers.unwrap_or_default());
 

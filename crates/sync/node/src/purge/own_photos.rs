@@ -6,6 +6,8 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use crate::space::Marks;
+use crate::space::{IfUnreadable, Space};
 use crdt::Album;
 use crdt::fact::Image;
 use crdt::id::{AlbumId, BlobHash, HeaderHash};
@@ -13,7 +15,7 @@ use crdt::purge::PurgedUnasked;
 use decoder::explain::ExplainedError as _;
 use engine::purge::Purger;
 use messages::{Code, Failure};
-use store::{Db, Write};
+use store::Db;
 use terminal::human;
 
 use crate::common::blocking;
@@ -23,9 +25,11 @@ use crate::storage::blobs::discard_if_damaged;
 
 /// The database's space with a key for each file and purge for which a copy was set aside. So one that the user has deleted there
 /// does not come back. The value is the name of its folder, or empty.
-const SET_ASIDE: &str = "purged-set-aside";
+pub(crate) const SET_ASIDE: Space<(BlobHash, HeaderHash), String> =
+    Space::plain("purged-set-aside", IfUnreadable::Absent);
 /// The space with the purges of which the user was told that this computer lacks their photos.
-const TOLD_OF_ABSENT: &str = "purged-absent";
+pub(crate) const TOLD_OF_ABSENT: Marks<HeaderHash> =
+    Space::marks("purged-absent", IfUnreadable::Means(|| ()));
 /// A node that runs for so many milliseconds has had the time to deliver a notice.
 const LASTING_RUN_MS: u64 = 10 * 60 * 1000;
 /// After this time a round begins no further file, since the start of the node waits for one.
@@ -40,15 +44,9 @@ pub struct KeptPhoto {
     pub(super) is_precaution: bool,
 }
 
-fn key_of(file: BlobHash, purge: HeaderHash) -> Vec<u8> {
-    [file.0, purge.0].concat()
-}
-
 pub(super) fn load(db: &Db, purger: &mut Purger) {
-    for (key, _) in db.scan(SET_ASIDE, b"").unwrap_or_default() {
-        if let [file, purge] = key.as_chunks::<32>().0 {
-            purger.note_set_aside(BlobHash(*file), HeaderHash(*purge));
-        }
+    for ((file, purge), _) in SET_ASIDE.scan(db, &()) {
+        purger.note_set_aside(file, purge);
     }
 }
 
@@ -58,8 +56,7 @@ pub(crate) async fn forget(handle: &Handle, file: BlobHash) -> Result<(), Failur
         move |node: &mut Node| (node.purging.purger.forget_set_aside(&file), node.db().clone());
     let (purges, db) = handle.with(forget_in_memory).await?;
 
-    let writes =
-        purges.into_iter().map(move |purge| Write::Delete { space: SET_ASIDE, key: key_of(file, purge) });
+    let writes = purges.into_iter().map(move |purge| SET_ASIDE.delete(&(file, purge)));
 
     blocking(move || db.commit_wait(writes.collect())).await.map_err(|error| error.failure())
 }
@@ -91,7 +88,7 @@ impl KeptPhoto {
             aside::note_adder(node, file, adder);
             node.purging.purger.note_set_aside(file, purge);
             node.purging.confirmations.are_applied = false;
-            node.put(SET_ASIDE, &key_of(file, purge), folder.into_bytes());
+            node.queue(SET_ASIDE.put(&(file, purge), &folder));
         };
         handle.with(note).await
     }
@@ -104,8 +101,7 @@ pub(super) fn folder_of(album: &Album) -> String {
 
 /// The folder into which a photo was put. Its album may have got another name since. Blocks.
 pub(super) fn noted_folder(node: &Snapshot, photo: &PurgedUnasked) -> Option<String> {
-    let name = node.db().get(SET_ASIDE, &key_of(photo.image.hash, photo.purge)).ok()??;
-    String::from_utf8(name).ok().filter(|name| !name.is_empty())
+    SET_ASIDE.get(node.db(), &(photo.image.hash, photo.purge)).filter(|name| !name.is_empty())
 }
 
 /// Puts a photo and its sidecar into the album's folder of purged photos. Returns the folder, or `None` if the album is not here.
@@ -226,7 +222,7 @@ fn tell_of_absent(node: &mut Node, mut photos: Vec<KeptPhoto>) {
     for purge in &untold {
         super::keepers::note_absence(node, *purge);
     }
-    untold.retain(|purge| matches!(node.db().get(TOLD_OF_ABSENT, &purge.0), Ok(None)));
+    untold.retain(|purge| !TOLD_OF_ABSENT.has(node.db(), purge));
 
     let mut purges = BTreeSet::new();
     for purge in untold {
@@ -236,7 +232,7 @@ fn tell_of_absent(node: &mut Node, mut photos: Vec<KeptPhoto>) {
 
         let told_at = *node.purging.absence_told_at.entry(purge).or_insert(now);
         if is_watched || now.saturating_sub(told_at) >= LASTING_RUN_MS {
-            node.put(TOLD_OF_ABSENT, &purge.0, Vec::new());
+            node.queue(TOLD_OF_ABSENT.mark(&purge));
             node.purging.absence_told_at.remove(&purge);
         }
     }

@@ -6,6 +6,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::{AlbumId, HeaderHash, PublicKey};
 use crdt::shared::Shared;
 use engine::Engine;
@@ -29,7 +30,8 @@ const TURNS_PER_QUESTION: u64 = 5;
 /// How long an answer may take.
 const ANSWER_WAIT: Duration = Duration::from_secs(10);
 /// The part of the database that has the reports, by op and device.
-const SPACE: &str = "purged";
+pub(crate) const REPORTS: Space<(HeaderHash, PublicKey), Report> =
+    Space::json("purged", IfUnreadable::Remade);
 
 #[derive(Serialize, Deserialize)]
 pub(super) struct Question {
@@ -72,13 +74,7 @@ pub(super) struct Reports {
 
 impl Reports {
     pub(super) fn load(db: &Db) -> Reports {
-        let reports = db.scan(SPACE, b"").unwrap_or_default().into_iter().filter_map(|(key, value)| {
-            let (op, device) = key.split_first_chunk()?;
-            Some((
-                (HeaderHash(*op), PublicKey(device.try_into().ok()?)),
-                serde_json::from_slice(&value).ok()?,
-            ))
-        });
+        let reports = REPORTS.scan(db, &());
         Reports { by_op: BTreeMap::from_iter(reports).into(), ..Reports::default() }
     }
 }
@@ -149,7 +145,7 @@ impl Purging {
             if self.reports.by_op.get(&(op, peer)).is_none_or(|known| known.progress != Some(progress)) {
                 let report = Report { progress: Some(progress), at_ms: clock_ms() };
                 self.reports.by_op.insert((op, peer), report);
-                self.effects.store(SPACE, &[op.0, peer.0].concat(), &report);
+                self.effects.writes.push(REPORTS.put(&(op, peer), &report));
             }
         }
     }

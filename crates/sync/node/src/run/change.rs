@@ -3,13 +3,14 @@
 //!
 //! A command's mark is stored no later than its ops. After a crash, all that was written of a change therefore has its id.
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::{AlbumId, HeaderHash};
 
-use super::origin::key_of;
 use super::{Handle, Snapshot};
 
 /// The database's space for the marks. A key is the id of an album and that of a command in it, and a value that of the change.
-pub(crate) const CHANGES_SPACE: &str = "changes";
+pub(crate) const CHANGES: Space<(AlbumId, HeaderHash), [u8; 32]> =
+    Space::plain("changes", IfUnreadable::Absent).per_album();
 
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord)]
 pub struct ChangeId([u8; 32]);
@@ -20,7 +21,7 @@ impl ChangeId {
     }
 
     pub(super) fn mark(self, album: AlbumId, command: HeaderHash) -> store::Write {
-        store::Write::Put { space: CHANGES_SPACE, key: key_of(album, command), value: self.0.to_vec() }
+        CHANGES.put(&(album, command), &self.0)
     }
 }
 
@@ -34,14 +35,13 @@ impl Handle {
 impl Snapshot {
     /// The change that a command is a part of. Blocks.
     pub fn change_of(&self, album: AlbumId, command: HeaderHash) -> Option<ChangeId> {
-        let value = self.db().get(CHANGES_SPACE, &key_of(album, command)).ok()??;
-        value.try_into().ok().map(ChangeId)
+        CHANGES.get(self.db(), &(album, command)).map(ChangeId)
     }
 
     /// The commands that a change has in one album. After a crash the album may lack the last of them. Blocks.
     pub fn commands_of_change(&self, change: ChangeId, album: AlbumId) -> Vec<HeaderHash> {
-        let marks = self.db().scan(CHANGES_SPACE, &album.0).unwrap_or_default();
+        let marks = CHANGES.scan(self.db(), &album);
         let of_change = marks.iter().filter(|(_, value)| *value == change.0);
-        of_change.filter_map(|(key, _)| key.last_chunk().copied().map(HeaderHash)).collect()
+        of_change.map(|((_, command), _)| *command).collect()
     }
 }

@@ -83,15 +83,8 @@ impl Handle {
         result.await.map_err(|_| Failure::shutting_down("start it again"))
     }
 
-    /// Stores a small value, and returns once it is on the disk.
-    pub async fn keep_json(
-        &self,
-        space: &'static str,
-        key: &[u8],
-        value: &impl serde::Serialize,
-    ) -> Result<(), Failure> {
-        let value = serde_json::to_vec(value).expect("plain data has a JSON text");
-        let write = Write::Put { space, key: key.to_vec(), value };
+    /// Stores a write, and returns once it is on the disk.
+    pub async fn commit(&self, write: Write) -> Result<(), Failure> {
         let db = self.with(|node| node.db().clone()).await?;
         blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())
     }

@@ -13,7 +13,7 @@
 
 pub mod activity;
 mod beat;
-mod change;
+pub(crate) mod change;
 mod clock;
 #[cfg(test)]
 pub(crate) mod disk_failure_tests;
@@ -21,15 +21,16 @@ mod handle;
 mod holding_back;
 mod large_edit;
 mod links;
-mod origin;
+pub(crate) mod origin;
 pub(crate) mod past;
 mod peer_requests;
 pub mod rest;
 mod small_values;
 mod snapshot;
+mod spaces;
 mod standstill;
 mod state;
-mod storage;
+pub(crate) mod storage;
 pub mod watchdog;
 
 use std::time::{Duration, Instant};
@@ -46,17 +47,15 @@ use crate::{albums, news, storage::blobs, storage::disk_room, swarm, verify::ver
 
 pub(crate) use beat::BEAT;
 pub use beat::sleep_to_beat;
-pub(crate) use change::CHANGES_SPACE;
 pub use change::ChangeId;
 pub use clock::{clock_ms, rfc3339, started_ms};
 pub use handle::{Handle, Input};
 pub(crate) use holding_back::Awaited;
 pub use large_edit::{EditTurn, EditTurns, FACTS_PER_TURN, LargeEdit, LastCheck, Wish};
-pub(crate) use origin::BACKGROUND_SPACE;
 pub use origin::Origin;
 pub(crate) use snapshot::releasing_memory;
 pub use state::{InputQueues, Node, NodeParts, Snapshot};
-pub use storage::Durable;
+pub use storage::{ARRIVAL_TIMES, Durable};
 pub(crate) use storage::{StoredAlbum, receive_stored_ops, write_of};
 
 /// A turn that takes so long is logged. `scripts/scale/large_album.py` reads these lines.

@@ -4,6 +4,7 @@
 //! must take back only what a person did. It only looks at this device's commands, so a mark in the local database is enough.
 //! Commands of older programs have no mark.
 
+use crate::space::{IfUnreadable, Marks, Space};
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, HeaderHash};
 use crdt::{Draft, Revision};
@@ -12,7 +13,8 @@ use engine::{EditError, Written};
 use super::{ChangeId, Node, Snapshot};
 
 /// The database's space for the marks. A key is the id of an album and that of a command in it.
-pub(crate) const BACKGROUND_SPACE: &str = "background-commands";
+pub(crate) const BACKGROUND_COMMANDS: Marks<(AlbumId, HeaderHash)> =
+    Space::marks("background-commands", IfUnreadable::Means(|| ())).per_album();
 
 /// What has caused a command. It has no default, so that each new writer has to choose.
 #[derive(Debug, Clone, Copy, PartialEq, Eq)]
@@ -21,10 +23,6 @@ pub enum Origin {
     Person,
     /// The program writes it by itself, or for a phone, a watched folder or a guest.
     Background,
-}
-
-pub(super) fn key_of(album: AlbumId, command: HeaderHash) -> Vec<u8> {
-    [album.0, command.0].concat()
 }
 
 impl Node {
@@ -91,11 +89,7 @@ impl Origin {
     ) -> Option<store::Write> {
         match self {
             Origin::Person => change.map(|change| change.mark(album, command)),
-            Origin::Background => Some(store::Write::Put {
-                space: BACKGROUND_SPACE,
-                key: key_of(album, command),
-                value: vec![1],
-            }),
+            Origin::Background => Some(BACKGROUND_COMMANDS.mark(&(album, command))),
         }
     }
 }
@@ -107,10 +101,10 @@ impl Snapshot {
         // fails, the command is not stored either.
         let _ = self.db().commit_wait(Vec::new());
 
-        move |command| match self.db().get(BACKGROUND_SPACE, &key_of(album, command)) {
-            Ok(None) => Origin::Person,
+        move |command| match BACKGROUND_COMMANDS.get(self.db(), &(album, command)) {
+            None => Origin::Person,
             // A damaged mark is still a mark.
-            Ok(Some(_)) | Err(_) => Origin::Background,
+            Some(()) => Origin::Background,
         }
     }
 }

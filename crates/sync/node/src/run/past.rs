@@ -6,6 +6,8 @@
 //! members-have: album id | user id                                   →  the last op that had arrived when the user had the same heads
 //! ```
 
+use crate::space::Plain as _;
+use crate::space::{IfUnreadable, Space};
 use crdt::Album;
 use crdt::id::{AlbumId, HeaderHash, UserId};
 use crdt::past::Point;
@@ -14,35 +16,33 @@ use store::Write;
 
 use super::{Node, Snapshot, clock_ms};
 
-pub(crate) const ARRIVALS_SPACE: &str = "arrivals";
-pub(crate) const MEMBERS_HAVE_SPACE: &str = "members-have";
+pub(crate) const ARRIVALS: Space<(AlbumId, u64), HeaderHash> =
+    Space::plain("arrivals", IfUnreadable::Absent).per_album();
+pub(crate) const MEMBERS_HAVE: Space<(AlbumId, UserId), HeaderHash> =
+    Space::plain("members-have", IfUnreadable::Absent).per_album();
 
 /// The write which notes that this op is the last one to have arrived.
 pub(super) fn arrival_write(album: AlbumId, op: HeaderHash) -> Write {
-    Write::Put { space: ARRIVALS_SPACE, key: arrival_key(album, clock_ms()), value: op.0.to_vec() }
+    ARRIVALS.put(&arrival_key(album, clock_ms()), &op)
 }
 
-fn arrival_key(album: AlbumId, time_ms: u64) -> Vec<u8> {
-    [&album.0[..], &(time_ms / 1000).to_be_bytes()].concat()
-}
-
-fn read_hash(value: &[u8]) -> Option<HeaderHash> {
-    value.try_into().ok().map(HeaderHash)
+fn arrival_key(album: AlbumId, time_ms: u64) -> (AlbumId, u64) {
+    (album, time_ms / 1000)
 }
 
 impl Snapshot {
     /// What this computer had of an album at the end of that second. `None` if no arrival was noted until then. Blocks.
     pub fn point_at_time(&self, album: &Album, time_ms: u64) -> Result<Option<Point>, Failure> {
         let last_key = arrival_key(album.id(), time_ms);
+        let last_bytes = last_key.to_stored();
 
         // Each round reads a stretch of time that is 256 times as long, so a recent time is found without the older rows.
-        for prefix_length in (AlbumId::LEN..last_key.len()).rev() {
-            let rows = self
-                .db()
-                .scan(ARRIVALS_SPACE, &last_key[..prefix_length])
+        for prefix_length in (AlbumId::LEN..last_bytes.len()).rev() {
+            let rows = ARRIVALS
+                .try_scan(self.db(), &last_bytes[..prefix_length].to_vec())
                 .map_err(crate::explain_read_error)?;
             let mut earlier_rows = rows.iter().rev().filter(|(key, _)| *key <= last_key);
-            if let Some(point) = earlier_rows.find_map(|(_, op)| album.point_of_arrival(&read_hash(op)?)) {
+            if let Some(point) = earlier_rows.find_map(|(_, op)| album.point_of_arrival(op)) {
                 return Ok(Some(point));
             }
         }
@@ -66,7 +66,7 @@ impl Snapshot {
     }
 
     fn stored_shared_arrival(&self, album: AlbumId, user: &UserId) -> Option<HeaderHash> {
-        read_hash(&self.db().get(MEMBERS_HAVE_SPACE, &[album.0, user.0].concat()).ok()??)
+        MEMBERS_HAVE.get(self.db(), &(album, *user))
     }
 
     /// Lets this copy of the node show an earlier state of an album. What is worked out from that must not reach the node's caches.
@@ -84,7 +84,7 @@ impl Node {
             if let Some(op) = self.engine.last_shared_arrival(&album, user)
                 && self.stored_shared_arrival(album, user) != Some(op)
             {
-                self.put(MEMBERS_HAVE_SPACE, &[album.0, user.0].concat(), op.0.to_vec());
+                self.queue(MEMBERS_HAVE.put(&(album, *user), &op));
             }
         }
     }

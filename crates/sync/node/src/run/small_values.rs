@@ -1,7 +1,5 @@
-//! Stores the node's small values, such as the last port or a known device, in its database.
-//!
-//! A value has a key within a *space*, which is a named part of the database like `"node"` or `"devices"`. These methods run on
-//! the node's loop, so they only queue the write; a failure goes to the log.
+//! Stores the writes that a [`Space`](crate::space::Space) has made. These methods run on the node's loop, so they only queue the
+//! write; a failure goes to the log.
 
 use std::sync::Arc;
 
@@ -14,26 +12,12 @@ impl Snapshot {
     pub fn db(&self) -> &Arc<Db> {
         &self.db
     }
-
-    /// A value that is stored as JSON. `None` also if it cannot be read.
-    pub fn get_json<T: serde::de::DeserializeOwned>(&self, space: &'static str, key: &[u8]) -> Option<T> {
-        serde_json::from_slice(&self.db.get(space, key).ok()??).ok()
-    }
 }
 
 impl Node {
-    /// Stores a small value. It is on the disk before any change to an album that is written later.
-    pub fn put(&self, space: &'static str, key: &[u8], value: Vec<u8>) {
-        self.write_later("keep a setting", vec![Write::Put { space, key: key.to_vec(), value }]);
-    }
-
-    /// As `put`, for data that is stored as JSON.
-    pub fn put_json(&self, space: &'static str, key: &[u8], value: &impl serde::Serialize) {
-        self.put(space, key, serde_json::to_vec(value).expect("plain data has a JSON text"));
-    }
-
-    pub fn delete(&self, space: &'static str, key: &[u8]) {
-        self.write_later("drop a setting", vec![Write::Delete { space, key: key.to_vec() }]);
+    /// The write is on the disk before any change to an album that is written later.
+    pub fn queue(&self, write: Write) {
+        self.write_later("store a small value", vec![write]);
     }
 
     /// Completes when the database has stored or refused what is queued now.

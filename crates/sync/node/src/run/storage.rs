@@ -9,7 +9,9 @@
 
 use std::sync::Arc;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::fact::Fact;
+use crdt::id::HeaderHash;
 use crdt::id::{AlbumId, Incarnation};
 use crdt::op::Op;
 use crdt::{Album, Receipt, Trust};
@@ -23,6 +25,10 @@ use super::Node;
 use super::clock::clock_ms;
 use crate::storage::checkpoint::{self, Coverage};
 use crate::{news, random_bytes, storage::disk_room};
+
+/// When an op arrived that states no time of its own: milliseconds since 1970, with the lowest byte first.
+pub const ARRIVAL_TIMES: Space<(AlbumId, HeaderHash), [u8; 8]> =
+    Space::plain("seen", IfUnreadable::Absent).per_album();
 
 /// The result of a write that is under way. Await it before anything is acknowledged.
 pub type Durable = oneshot::Receiver<Result<(), Failure>>;
@@ -256,7 +262,7 @@ impl Node {
 }
 
 fn incarnation_write(incarnation: Incarnation) -> Write {
-    Write::Put { space: "node", key: b"incarnation".to_vec(), value: incarnation.0.to_vec() }
+    crate::common::stored::INCARNATION.set(&incarnation)
 }
 
 pub(super) fn adds_nothing(op: &Op) -> bool {
@@ -274,7 +280,7 @@ const TIMED_ADDS_MAX: usize = 64;
 /// The writes that store the present time beside those ops that do not tell when they happened. A removal contains no time,
 /// and what an undo or a repeated add writes again has its old one. The last write notes how far the album has got by now.
 pub(super) fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write> {
-    let arrival_time = clock_ms().to_le_bytes().to_vec();
+    let arrival_time = clock_ms().to_le_bytes();
     let may_need_arrival_time = |op: &&Arc<Op>| {
         let is_removal = op.facts.is_empty() && !op.header.removes.is_empty();
         // `batch` marks undos. It also marks the later ops of a long command, which would not need the time.
@@ -284,11 +290,7 @@ pub(super) fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write>
         let is_add = matches!(op.facts.first().map(|first| &first.fact), Some(crdt::fact::Fact::Image(_)));
         is_removal || is_marked || (is_add && ops.len() <= TIMED_ADDS_MAX)
     };
-    let write = |op: &Arc<Op>| Write::Put {
-        space: "seen",
-        key: [album.0, op.hash.0].concat(),
-        value: arrival_time.clone(),
-    };
+    let write = |op: &Arc<Op>| ARRIVAL_TIMES.put(&(album, op.hash), &arrival_time);
     let last_arrival = ops.last().map(|op| super::past::arrival_write(album, op.hash));
     ops.iter().filter(may_need_arrival_time).map(write).chain(last_arrival).collect()
 }

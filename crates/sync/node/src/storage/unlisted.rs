@@ -7,17 +7,19 @@
 use std::collections::BTreeSet;
 use std::time::{Duration, SystemTime};
 
+use crate::common::stored::{INCARNATION, LINEAGE};
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::id::BlobHash;
 use messages::Failure;
-use store::{Db, Write};
+use store::Db;
 
 use crate::run::{Handle, Snapshot};
 
 /// The folder of set-aside files that gets them.
 pub(crate) const FOLDER: &str = "files without a name";
 
-const SPACE: &str = "node";
-const NOTE_KEY: &[u8] = b"all-files-listed";
+pub(crate) const ALL_LISTED: Single<Vec<u8>> =
+    Space::plain("node", IfUnreadable::Remade).under(b"all-files-listed");
 
 fn note_for(db: &Db, incarnation: &[u8]) -> Vec<u8> {
     let (disk, inode) = db.identity();
@@ -25,13 +27,13 @@ fn note_for(db: &Db, incarnation: &[u8]) -> Vec<u8> {
 }
 
 fn has_note(db: &Db, incarnation: &[u8]) -> bool {
-    db.get(SPACE, NOTE_KEY).is_ok_and(|note| note == Some(note_for(db, incarnation)))
+    ALL_LISTED.value(db) == Some(note_for(db, incarnation))
 }
 
 /// Whether the database may have lost edits since it was last known to list all files.
 pub fn may_have_lost_edits(db: &Db) -> bool {
-    let incarnation = db.get(SPACE, b"incarnation").ok().flatten();
-    incarnation.is_none_or(|incarnation| !has_note(db, &incarnation))
+    let incarnation = INCARNATION.value(db);
+    incarnation.is_none_or(|incarnation| !has_note(db, &incarnation.0))
 }
 
 /// Notes that the albums list every stored file.
@@ -41,15 +43,13 @@ pub(crate) fn note_all_listed(node: &Snapshot) {
         let value = note_for(db, &node.incarnation.0);
 
         // Without the note the search is only repeated.
-        db.commit(vec![Write::Put { space: SPACE, key: NOTE_KEY.to_vec(), value }], Box::new(drop));
+        db.commit(vec![ALL_LISTED.set(&value)], Box::new(drop));
     }
 }
 
 /// Notes that the database has lost edits. It may have lost settings too, so a backup keeps its earlier state. Blocks.
 pub(crate) fn note_loss(db: &Db) {
-    let delete = |(space, key): (&'static str, &[u8])| Write::Delete { space, key: key.to_vec() };
-
-    if let Err(error) = db.commit_wait(vec![delete((SPACE, NOTE_KEY)), delete(store::backup::LINEAGE)]) {
+    if let Err(error) = db.commit_wait(vec![ALL_LISTED.unset(), LINEAGE.unset()]) {
         tracing::warn!("cannot note that edits were lost: {error}");
     }
 }

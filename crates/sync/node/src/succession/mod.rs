@@ -10,6 +10,7 @@ mod steps;
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::Album;
 use crdt::id::AlbumId;
 use engine::Shelf;
@@ -25,7 +26,7 @@ pub use steps::{
 };
 
 /// The database's space for the shelves, by album.
-pub(crate) const SPACE: &str = "shelves";
+pub(crate) const SHELVES: Space<AlbumId, Shelf> = Space::json("shelves", IfUnreadable::Absent);
 
 /// The pairs of an archive and the album that is followed, for which this run has moved what was attached.
 pub type Moved = BTreeSet<(AlbumId, AlbumId)>;
@@ -62,10 +63,8 @@ impl crate::run::Handle {
 /// Reads the shelves. It comes before the albums, or a hidden one would begin to fetch files.
 pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
     let now = node.now();
-    for (key, value) in node.db().scan(SPACE, b"")? {
-        if let (Ok(id), Ok(shelf)) = (key.try_into(), serde_json::from_slice(&value)) {
-            node.engine.shelve(now, AlbumId(id), Some(shelf));
-        }
+    for (id, shelf) in SHELVES.try_scan(node.db(), &())? {
+        node.engine.shelve(now, id, Some(shelf));
     }
 
     // The shelves and the current album are stored one after the other, so after a crash that may be an archive.
@@ -87,13 +86,9 @@ fn shelve(node: &mut Node, changes: &[(AlbumId, Option<Shelf>)]) {
 
 /// The write that stores an album's shelf.
 pub(crate) fn shelf_write(album: AlbumId, shelf: Option<Shelf>) -> store::Write {
-    let key = album.0.to_vec();
     match shelf {
-        Some(shelf) => {
-            let value = serde_json::to_vec(&shelf).expect("plain data has a JSON text");
-            store::Write::Put { space: SPACE, key, value }
-        }
-        None => store::Write::Delete { space: SPACE, key },
+        Some(shelf) => SHELVES.put(&album, &shelf),
+        None => SHELVES.delete(&album),
     }
 }
 

@@ -5,6 +5,7 @@
 
 use std::time::{Duration, UNIX_EPOCH};
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::Album;
 use serde::{Deserialize, Serialize};
 
@@ -12,8 +13,7 @@ use crate::common::blocking;
 use crate::health::jobs::DAY_MS;
 use crate::run::{Handle, clock_ms, releasing_memory};
 
-const SPACE: &str = "node";
-const KEY: &[u8] = b"self-test";
+pub(crate) const PASSED: Single<Passed> = Space::json("node", IfUnreadable::Remade).under(b"self-test");
 /// A computer keeps its id when its processor is replaced, so a result does not count for ever.
 const REMEMBERED_MS: u64 = 7 * DAY_MS;
 /// With so many entries `status` has enough to do by itself, and the test's memory does not matter.
@@ -25,7 +25,7 @@ const RENEWED_AFTER_MS: u64 = REMEMBERED_MS - DAY_MS;
 const RENEWAL_CHECK_INTERVAL: Duration = Duration::from_secs(3600);
 
 #[derive(Serialize, Deserialize)]
-struct Passed {
+pub(crate) struct Passed {
     subject: String,
     at_ms: u64,
 }
@@ -46,7 +46,7 @@ pub async fn failures(handle: &Handle) -> Vec<String> {
 
 async fn test_unless_passed_within(handle: &Handle, age_max_ms: u64) -> Vec<String> {
     let subject = blocking(subject).await;
-    let stored = handle.with(|node| serde_json::from_slice::<Passed>(&node.db().get(SPACE, KEY).ok()??).ok());
+    let stored = handle.with(|node| PASSED.value(node.db()));
 
     if let Ok(Some(passed)) = stored.await
         && Some(&passed.subject) == subject.as_ref()
@@ -58,7 +58,7 @@ async fn test_unless_passed_within(handle: &Handle, age_max_ms: u64) -> Vec<Stri
     let failures = blocking(|| releasing_memory(|| codec::selftest::here().failures())).await;
     if let Some(subject) = subject.filter(|_| failures.is_empty()) {
         // If it is not stored, the test only runs again.
-        let _ = handle.keep_json(SPACE, KEY, &Passed { subject, at_ms: clock_ms() }).await;
+        let _ = handle.commit(PASSED.set(&Passed { subject, at_ms: clock_ms() })).await;
     }
     failures
 }

@@ -4,16 +4,17 @@
 //! back: the user is warned until they go back or say that they stay.
 
 use crdt::succession::Offer;
+use node::space::{IfUnreadable, Marks, Space};
 
 use super::succession_notes::{is_former_member, leaves_me_out, note, open_offers};
 use super::succession_texts::{SuccessionKind, SuccessionNote};
 use commands_core::prelude::*;
 
 /// The database's space that has a key for each album and heir with whom the user has chosen to stay.
-const STAYING_SPACE: &str = "succession-staying";
+pub(crate) const STAYING: Marks<(AlbumId, UserId)> = Space::marks("succession-staying", IfUnreadable::Absent);
 
-fn staying_key(album: &Album, heir: UserId) -> Vec<u8> {
-    [&album.id().0[..], &heir.0[..]].concat()
+fn staying_key(album: &Album, heir: UserId) -> (AlbumId, UserId) {
+    (album.id(), heir)
 }
 
 /// An heir to warn of, who has continued `old`.
@@ -55,8 +56,7 @@ fn find<'a>(node: &'a Snapshot, album: &'a Album) -> Option<Doubt<'a>> {
         let is_fellow_member = node.user() != Some(heir) && album.may(&heir, Role::Viewer);
         let Some(reason) = reason_against(node, old, heir).filter(|_| is_fellow_member) else { continue };
 
-        let choice = node.db().get(STAYING_SPACE, &staying_key(album, heir));
-        if !matches!(choice, Ok(Some(_))) {
+        if !STAYING.has(node.db(), &staying_key(album, heir)) {
             return Some(Doubt { heir, old, reason });
         }
     }
@@ -151,7 +151,7 @@ pub async fn stay(node: &Handle, id: AlbumId) -> Result<Option<String>> {
     };
     let Some((key, text)) = node.with(read).await? else { return Ok(None) };
 
-    node.keep_json(STAYING_SPACE, &key, &true).await?;
+    node.commit(STAYING.mark(&key)).await?;
     Ok(Some(format!("{text}; you stay, and this computer does not warn of it again")))
 }
 

@@ -4,6 +4,7 @@ use crdt::carry::LatePurges;
 use crdt::succession::Offer;
 use node::custody::Custody;
 use node::invitations::links::{LinkState, links_of};
+use node::space::{IfUnreadable, Space};
 
 use super::succession_texts::{SuccessionKind as Kind, SuccessionNote};
 use commands_core::common::holders::gone_on_from;
@@ -12,7 +13,7 @@ use commands_core::entrances::announcements::links_text;
 use commands_core::prelude::*;
 
 /// The database's space that has, for each successor, the users whom `continue-album` has named as removed or left out.
-pub const NAMED_SPACE: &str = "succession-kept";
+pub const NAMED_MEMBERS: Space<AlbumId, Vec<UserId>> = Space::json("succession-kept", IfUnreadable::Absent);
 /// For so long after a succession its links are named. That of a lost computer would otherwise be named for ever.
 const LINKS_NAMED_MS: u64 = 90 * node::health::jobs::DAY_MS;
 
@@ -227,8 +228,7 @@ fn of_late_members(node: &Snapshot, album: &Album) -> Vec<SuccessionNote> {
     let old = album.continues().and_then(|id| node.engine.album(&id));
     let Some(old) = old.filter(|_| album.owner() == node.user()) else { return Vec::new() };
 
-    let stored = node.db().get(NAMED_SPACE, &album.id().0).ok().flatten();
-    let named: Vec<UserId> = stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default();
+    let named = NAMED_MEMBERS.get(node.db(), &album.id()).unwrap_or_default();
     let (old_name, flag) = (node.name_with_owner(old), format!("--album {}", quote_if_needed(album.name())));
 
     // `status` has a warning of its own about a paused member.

@@ -2,9 +2,10 @@
 //! database of the machine that made the move links them.
 
 use commands_core::prelude::*;
+use node::space::{IfUnreadable, Space};
 
 /// The database's space for the links. The key is an album's id and that of a command in it.
-pub const SPACE: &str = "moves";
+pub const MOVES: Space<Half, Link> = Space::json("moves", IfUnreadable::Absent).per_album();
 
 /// A command, with its album.
 pub type Half = (AlbumId, CommandId);
@@ -18,28 +19,16 @@ pub struct Link {
     pub is_removal: bool,
 }
 
-pub fn key_of((album, command): Half) -> Vec<u8> {
-    [album.0, command.0].concat()
-}
-
 /// The commands that have taken images out of an album by moving them. Blocks.
 pub fn removals_by_moves(node: &Snapshot, album: AlbumId) -> BTreeSet<CommandId> {
-    let mut removals = BTreeSet::new();
-    for (key, value) in node.db().scan(SPACE, &album.0).unwrap_or_default() {
-        // A link describes the other half, so that of a removal leads to an addition.
-        let is_removal = serde_json::from_slice::<Link>(&value).is_ok_and(|other| !other.is_removal);
-
-        if is_removal && let Some(command) = key.last_chunk::<32>() {
-            removals.insert(crdt::id::HeaderHash(*command));
-        }
-    }
-    removals
+    let removals = MOVES.scan(node.db(), &album).into_iter().filter(|(_, other)| !other.is_removal);
+    removals.map(|((_, command), _)| command).collect()
 }
 
 /// Links the command that put images into one album with the one that removed them from another.
 pub async fn link(node: &Handle, adding: Half, removal: Half) {
     for (half, (album, command), is_removal) in [(adding, removal, true), (removal, adding, false)] {
         // Without the link, each half can still be taken back by itself.
-        let _ = node.keep_json(SPACE, &key_of(half), &Link { album, command, is_removal }).await;
+        let _ = node.commit(MOVES.put(&half, &Link { album, command, is_removal })).await;
     }
 }

@@ -15,7 +15,7 @@ use commands_core::prelude::*;
 
 /// What was added from a file.
 #[derive(Serialize, Deserialize)]
-pub(super) struct AddedBytes {
+pub(crate) struct AddedBytes {
     length: u64,
     hash: String,
     /// The hash in the album, which is another one if the GPS location was removed.

@@ -12,7 +12,7 @@ use crate::images::add_image::{AddImage, AddedImages, FoundBy, read_exclusions};
 use crate::images::adding::entries_of;
 use crate::images::file_stamp::FileStamp;
 use crate::images::grown_file::{AddedBytes, GrownFile, remove_halves};
-use crate::images::watched_notes::{DONE_SPACE, Notes, Outcome, path_hash};
+use crate::images::watched_notes::{DONE, Notes, Outcome, path_hash};
 use commands_core::command::WatchedFolder;
 use commands_core::entrances::FolderFeed;
 use commands_core::prelude::*;
@@ -221,7 +221,7 @@ pub(super) async fn albums_with_files_of(node: &Handle, dir: PathBuf) -> Result<
     blocking(move || {
         let unread =
             |error: store::ReadError| Failure::new(Code::Damaged, error.to_string(), "run `calotype fsck`");
-        let notes = db.scan(DONE_SPACE, b"").map_err(unread)?;
+        let notes = DONE.try_scan(&db, &()).map_err(unread)?;
         if notes.is_empty() {
             return Ok(BTreeSet::new());
         }
@@ -231,9 +231,9 @@ pub(super) async fn albums_with_files_of(node: &Handle, dir: PathBuf) -> Result<
             path_hashes.insert(path_hash(&path));
         });
 
-        let keys = notes.iter().filter_map(|(key, _)| key.split_first_chunk::<32>());
-        let of_folder = keys.filter(|(_, hash)| path_hashes.contains(*hash));
-        Ok(of_folder.map(|(album, _)| AlbumId(*album)).collect())
+        let keys = notes.iter().map(|(key, _)| key);
+        let of_folder = keys.filter(|(_, hash)| path_hashes.contains(hash));
+        Ok(of_folder.map(|(album, _)| *album).collect())
     })
     .await
 }
@@ -243,7 +243,7 @@ pub(super) async fn has_watched_for(node: &Handle, album_id: Option<String>) -> 
     let Some(album) = album_id.and_then(|id| AlbumId::from_hex(&id)) else { return Ok(false) };
     let db = node.with(|node| node.db().clone()).await?;
 
-    Ok(blocking(move || db.scan(DONE_SPACE, &album.0).is_ok_and(|notes| !notes.is_empty())).await)
+    Ok(blocking(move || !DONE.scan(&db, &album).is_empty()).await)
 }
 
 #[cfg(test)]

@@ -6,17 +6,20 @@
 use std::path::Path;
 
 use album_import::FoundPath;
+use node::space::{IfUnreadable, Space};
 
 use super::file_stamp::{Comparison, FileStamp};
 use super::grown_file::AddedBytes;
 use commands_core::prelude::*;
 
 /// The database's space for the stamps of the pictures that an import is done with, by album and path.
-pub(super) const DONE_SPACE: &str = "taken";
+pub(crate) const DONE: Space<(AlbumId, [u8; 32]), Vec<u8>> =
+    Space::plain("taken", IfUnreadable::Absent).per_album();
 /// The space for the [`Outcome`] of those imports, under the same keys. Older versions have noted none.
-const OUTCOME_SPACE: &str = "taken-outcomes";
+pub(crate) const OUTCOMES: Space<(AlbumId, [u8; 32]), Outcome> =
+    Space::json("taken-outcomes", IfUnreadable::Absent).per_album();
 /// The space for a [`NoPicture`] by path. A version that supports more formats has to rename it, so that they are judged again.
-const NO_PICTURE_SPACE: &str = "no-pictures-1";
+pub(crate) const NO_PICTURES: Space<[u8; 32], NoPicture> = Space::json("no-pictures-1", IfUnreadable::Remade);
 
 /// Asks what a watcher has to do with these files.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -90,7 +93,7 @@ impl Command for JudgeWatchedFiles {
 /// What came of the import of a picture.
 #[derive(Serialize, Deserialize)]
 #[serde(rename_all = "snake_case")]
-pub(super) enum Outcome {
+pub(crate) enum Outcome {
     Added(AddedBytes),
     /// The album had the picture already, or it was removed from there.
     Known,
@@ -99,7 +102,7 @@ pub(super) enum Outcome {
 
 /// The note about a file that is not imported.
 #[derive(Serialize, Deserialize)]
-struct NoPicture {
+pub(crate) struct NoPicture {
     stamp: FileStamp,
     verdict: FileVerdict,
 }
@@ -110,7 +113,7 @@ pub(super) struct Notes {
     /// The album, and then its archives.
     albums: Vec<AlbumId>,
     /// The new notes that [`Notes::store`] writes, each with its space and key.
-    unstored: Vec<(&'static str, Vec<u8>, Vec<u8>)>,
+    unstored: Vec<store::Write>,
 }
 
 impl Notes {
@@ -138,15 +141,15 @@ impl Notes {
             return FileVerdict::of_found(album_import::judge_file(path.to_owned()).found);
         };
 
-        let key = path_hash(path).to_vec();
-        if let Some(note) = self.read::<NoPicture>(NO_PICTURE_SPACE, &key)
+        let key = path_hash(path);
+        if let Some(note) = NO_PICTURES.get(&self.db, &key)
             && note.stamp.is_like(&stamp)
         {
             return note.verdict;
         }
 
         if let Some(album) = self.album_done_with(path, &stamp) {
-            return match self.read(OUTCOME_SPACE, &file_key(&album, path)) {
+            return match OUTCOMES.get(&self.db, &file_key(&album, path)) {
                 Some(Outcome::Refused(reason)) => FileVerdict::Refused(reason),
                 _ => FileVerdict::Settled,
             };
@@ -155,7 +158,7 @@ impl Notes {
         let judged = album_import::judge_file(path.to_owned());
         let verdict = FileVerdict::of_found(judged.found);
         if verdict != FileVerdict::New && judged.was_read {
-            self.write(NO_PICTURE_SPACE, key, &NoPicture { stamp, verdict: verdict.clone() });
+            self.unstored.push(NO_PICTURES.put(&key, &NoPicture { stamp, verdict: verdict.clone() }));
         }
         verdict
     }
@@ -164,12 +167,12 @@ impl Notes {
     pub(super) fn album_done_with(&mut self, path: &Path, stamp: &FileStamp) -> Option<AlbumId> {
         for album in &self.albums {
             let key = file_key(album, path);
-            let Ok(Some(note)) = self.db.get(DONE_SPACE, &key) else { continue };
+            let Some(note) = DONE.get(&self.db, &key) else { continue };
 
             match stamp.compare(path, &note) {
                 Comparison::Different => continue,
                 Comparison::Same => {}
-                Comparison::SameBytes { new_note } => self.unstored.push((DONE_SPACE, key, new_note)),
+                Comparison::SameBytes { new_note } => self.unstored.push(DONE.put(&key, &new_note)),
             }
             return Some(*album);
         }
@@ -178,7 +181,7 @@ impl Notes {
 
     /// What the last import of this path has added to the album.
     pub(super) fn added_from(&self, path: &Path) -> Option<AddedBytes> {
-        match self.read(OUTCOME_SPACE, &file_key(&self.album(), path))? {
+        match OUTCOMES.get(&self.db, &file_key(&self.album(), path))? {
             Outcome::Added(bytes) => Some(bytes),
             Outcome::Known | Outcome::Refused(_) => None,
         }
@@ -189,9 +192,9 @@ impl Notes {
         let key = file_key(&self.album(), path);
 
         // The outcome comes first. If only the stamp were stored, a refused picture would not be counted.
-        self.write(OUTCOME_SPACE, key.clone(), outcome);
+        self.unstored.push(OUTCOMES.put(&key, outcome));
         if let Some(note) = stamp.note(path) {
-            self.unstored.push((DONE_SPACE, key, note));
+            self.unstored.push(DONE.put(&key, &note));
         }
     }
 
@@ -202,26 +205,16 @@ impl Notes {
         }
 
         let put_all = move |node: &mut Node| {
-            for (space, key, note) in unstored {
-                node.put(space, &key, note);
+            for write in unstored {
+                node.queue(write);
             }
         };
         node.with(put_all).await
     }
-
-    /// A damaged note counts as none, so that its file is looked at again.
-    fn read<T: serde::de::DeserializeOwned>(&self, space: &str, key: &[u8]) -> Option<T> {
-        serde_json::from_slice(&self.db.get(space, key).ok()??).ok()
-    }
-
-    fn write(&mut self, space: &'static str, key: Vec<u8>, note: &impl Serialize) {
-        let note = serde_json::to_vec(note).expect("plain data has a JSON text");
-        self.unstored.push((space, key, note));
-    }
 }
 
-fn file_key(album: &AlbumId, path: &Path) -> Vec<u8> {
-    [album.0, path_hash(path)].concat()
+fn file_key(album: &AlbumId, path: &Path) -> (AlbumId, [u8; 32]) {
+    (*album, path_hash(path))
 }
 
 pub(super) fn path_hash(path: &Path) -> [u8; 32] {

@@ -1,16 +1,16 @@
 //! Takes back both halves of a move. `copying/undoing.rs` keeps which two commands these are.
 
 use super::undo::{Undo, UndoReport};
-use albums_commands::copying::undoing::{Half, Link, SPACE, key_of};
+use albums_commands::copying::undoing::{Half, Link, MOVES};
 use commands_core::prelude::*;
 
 /// If the command that `undo` means is half of a move whose other half is still in effect on this machine: both.
 fn find_move(node: &Snapshot, undo: &Undo) -> Option<(Half, Link)> {
     let album = node.album_id(undo.album.as_deref()).ok()?;
     // Most albums have no move, and planning an undo reads the history.
-    node.db().scan(SPACE, &album.0).ok()?.first()?;
+    MOVES.scan(node.db(), &album).first()?;
     let half = (album, undo.plan(node).ok()?.1.command.id);
-    let link: Link = serde_json::from_slice(&node.db().get(SPACE, &key_of(half)).ok()??).ok()?;
+    let link = MOVES.get(node.db(), &half)?;
     let other_album = node.album(Some(&link.album.hex())).ok()?;
     let other = other_album.history().find(|command| command.id == link.command)?;
 

@@ -5,6 +5,7 @@
 
 use crdt::keys::KeyPair;
 use node::household::{FIRST_PASSWORD, PersonsHome};
+use node::space::{IfUnreadable, Space};
 use vault_sync::HasVaults as _;
 use vault_sync::SpareKey;
 
@@ -17,7 +18,8 @@ use storage_commands::last_copies::last_copies_warning;
 /// How long to look for the household in a vault for all albums.
 const VAULT_WAIT: Duration = Duration::from_secs(5);
 /// The database's space of the accounts that were left on a revoked computer, by the revoked device.
-const LEFT_SPACE: &str = "accounts-left";
+pub(crate) const ACCOUNTS_LEFT: Space<PublicKey, Vec<LeftAccount>> =
+    Space::json("accounts-left", IfUnreadable::Absent);
 
 /// What has become of the other accounts on a revoked computer.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -55,7 +57,7 @@ pub struct UnrevokedPerson {
 
 /// An account that `status` names until its user has revoked a further device.
 #[derive(Serialize, Deserialize)]
-struct LeftAccount {
+pub(crate) struct LeftAccount {
     person: UnrevokedPerson,
     /// How many of their devices were revoked at the time.
     revoked_count: usize,
@@ -75,7 +77,7 @@ fn is_in_some_album(node: &Snapshot, name: &str) -> bool {
 
 /// The people whom the revocation of this device has left out, and who have not revoked anything since. Blocks.
 pub fn people_still_to_revoke(node: &Snapshot, device: &PublicKey) -> Vec<UnrevokedPerson> {
-    let mut accounts: Vec<LeftAccount> = node.get_json(LEFT_SPACE, &device.0).unwrap_or_default();
+    let mut accounts: Vec<LeftAccount> = ACCOUNTS_LEFT.get(node.db(), device).unwrap_or_default();
 
     accounts.retain(|account| revoked_count_of(node, &account.person.name) <= account.revoked_count);
     accounts.retain(|account| !account.has_to_leave || is_in_some_album(node, &account.person.name));
@@ -257,10 +259,10 @@ impl OtherAccounts {
         root: &KeyPair,
         progress_sender: &ProgressSender,
     ) -> Result<Self> {
-        let stored = node.read_snapshot(|node| node.db().scan(LEFT_SPACE, b"").unwrap_or_default()).await?;
+        let stored = node.read_snapshot(|node| ACCOUNTS_LEFT.scan(node.db(), &())).await?;
 
         let mut accounts = OtherAccounts::default();
-        for device in stored.into_iter().filter_map(|(key, _)| key.try_into().ok().map(PublicKey)) {
+        for (device, _) in stored {
             let of_device = Box::pin(Self::revoke(node, device, root, progress_sender)).await?;
             accounts.also_revoked.extend(of_device.also_revoked);
             accounts.not_revoked.extend(of_device.not_revoked);
@@ -280,7 +282,7 @@ impl OtherAccounts {
         };
 
         let accounts = node.with(add_counts).await?;
-        node.keep_json(LEFT_SPACE, &device.0, &accounts).await
+        node.commit(ACCOUNTS_LEFT.put(&device, &accounts)).await
     }
 
     /// `lived_there` says that a vault knows the person to have had a home on that computer.

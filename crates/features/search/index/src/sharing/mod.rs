@@ -11,7 +11,7 @@
 
 mod partners;
 mod pulling;
-mod sample;
+pub(crate) mod sample;
 mod serving;
 mod subjects;
 mod survey;

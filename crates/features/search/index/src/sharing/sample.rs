@@ -6,6 +6,8 @@ use std::sync::atomic::Ordering;
 
 use crdt::id::{AlbumId, BlobHash, PublicKey};
 use messages::{Failure, News};
+use node::space::Single;
+use node::space::{IfUnreadable, Marks, Space};
 use rand::Rng as _;
 use rand::seq::SliceRandom as _;
 use siglip::Vector;
@@ -20,9 +22,9 @@ use node::news;
 use node::run::{Handle, Node};
 
 /// The space of the database that lists the cheats. It is not in the index, which anybody may delete.
-const CHEATS: &str = "index-cheats";
+pub(crate) const CHEATS: Marks<PublicKey> = Space::marks("index-cheats", IfUnreadable::Absent);
 /// Its key of the last warning that nobody has seen.
-const UNTOLD_KEY: &[u8] = b"untold";
+pub(crate) const UNTOLD: Single<String> = Space::plain("index-cheats", IfUnreadable::Absent).under(b"untold");
 /// So many of a device's first vectors are checked, and then one in [`ONE_IN`].
 const FIRST_CHECKS: usize = 3;
 const ONE_IN: u32 = 128;
@@ -35,7 +37,7 @@ const EARLIER_CHECKS_MAX: usize = 16;
 const TRUE_COSINE_MIN: f32 = 0.85;
 
 pub(super) fn has_cheated(node: &Node, device: &PublicKey) -> bool {
-    node.db().get(CHEATS, &device.0).is_ok_and(|value| value.is_some())
+    CHEATS.has(node.db(), device)
 }
 
 /// The rows to keep of vectors that have just come: none of a cheat, and unchecked ones without the model.
@@ -92,7 +94,7 @@ async fn drop_cheat(handle: Handle, device: PublicKey) {
     let index = index::of(&handle);
     let dropped =
         blocking(move || index.vectors.remove_from(device).and(index.cameras.remove_from(device))).await;
-    if let Err(failure) = dropped.and(handle.keep_json(CHEATS, &device.0, &true).await) {
+    if let Err(failure) = dropped.and(handle.commit(CHEATS.mark(&device)).await) {
         tracing::warn!("cannot drop the wrong vectors of {}: {failure}", device.hex());
     }
     let warn = move |node: &mut Node| {
@@ -105,7 +107,7 @@ async fn drop_cheat(handle: Handle, device: PublicKey) {
              taken from that computer again; the album is unharmed"
         );
         if !node.handle.has_watchers() {
-            node.put(CHEATS, UNTOLD_KEY, text.clone().into_bytes());
+            node.queue(UNTOLD.set(&text));
         }
         news::warn(node, text);
     };
@@ -114,9 +116,9 @@ async fn drop_cheat(handle: Handle, device: PublicKey) {
 
 /// Called when somebody begins to watch the news.
 pub(crate) fn tell_untold(node: &Node) {
-    if let Ok(Some(text)) = node.db().get(CHEATS, UNTOLD_KEY) {
-        node.delete(CHEATS, UNTOLD_KEY);
-        let text = format!("while you were away: {}", String::from_utf8_lossy(&text));
+    if let Some(text) = UNTOLD.value(node.db()) {
+        node.queue(UNTOLD.unset());
+        let text = format!("while you were away: {text}");
         news::report(node, None, News::Warning { text });
     }
 }

@@ -4,14 +4,14 @@
 use crdt::ImageView;
 use node::custody::{Custody, Losses, is_housemate};
 use node::health::jobs::Channel;
+use node::space::{IfUnreadable, Single, Space};
 
 use crate::health::cautions;
 use albums_commands::albums::succession_texts::SuccessionKind;
 use commands_core::common::recoverable::Recoverable;
 use commands_core::prelude::*;
 
-const SPACE: &str = "node";
-const KEY: &[u8] = b"alarms";
+pub(crate) const ALARMS: Single<Alarms> = Space::json("node", IfUnreadable::Absent).under(b"alarms");
 const LOST_NAMED: usize = 3;
 
 /// Held from reading the stored alarms until they are written, since `status` and the notifier both change them.
@@ -30,7 +30,7 @@ struct Alarm {
 
 #[derive(Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
-struct Alarms {
+pub(crate) struct Alarms {
     /// By the album's id, and by the device's key, in hex.
     losses: BTreeMap<String, Alarm>,
     devices: BTreeMap<String, Alarm>,
@@ -40,8 +40,7 @@ struct Alarms {
 
 impl Alarms {
     fn load(node: &Snapshot) -> Self {
-        let stored = node.db().get(SPACE, KEY).ok().flatten();
-        stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default()
+        ALARMS.value(node.db()).unwrap_or_default()
     }
 
     fn all(&mut self) -> impl Iterator<Item = &mut Alarm> {
@@ -174,7 +173,7 @@ async fn change(
 
     let (has_changed, alarms) = node.read_snapshot(apply).await?;
     if has_changed {
-        node.keep_json(SPACE, KEY, &alarms).await?;
+        node.commit(ALARMS.set(&alarms)).await?;
     }
     Ok(alarms)
 }

@@ -4,13 +4,14 @@
 //!
 //! Effects of `notices`: none.
 
-pub(super) mod alarms;
+pub(crate) mod alarms;
 mod bursts;
 mod job_notices;
 mod notifier;
 mod wording;
 
 use clap::ValueEnum;
+use node::space::{IfUnreadable, Space};
 use remote::ntfy::Topic;
 
 pub use self::job_notices::JobNotices;
@@ -18,7 +19,7 @@ pub use self::notifier::start_notifier;
 use commands_core::prelude::*;
 
 /// The part of the database that says by an album's id whether its notices are on.
-const SPACE: &str = "notices";
+pub(crate) const SWITCHES: Space<AlbumId, bool> = Space::json("notices", IfUnreadable::Absent);
 
 /// Turn notifications about new photos and comments on or off
 ///
@@ -90,11 +91,11 @@ pub struct NoticeSwitch {
 
 /// An album that was never switched itself goes by the albums that the user has left for it, the latest first.
 fn are_on(node: &Snapshot, album: AlbumId) -> bool {
-    let stored = |id: AlbumId| node.db().get(SPACE, &id.0).ok().flatten();
+    let stored = |id: AlbumId| SWITCHES.get(node.db(), &id);
     let inherited =
         || node.predecessors_of(album).into_iter().chain(node.archives_of(album)).find_map(stored);
 
-    stored(album).or_else(inherited).is_none_or(|value| value != b"false")
+    stored(album).or_else(inherited).unwrap_or(true)
 }
 
 impl Command for Notices {
@@ -121,7 +122,7 @@ impl Command for Notices {
         let Self { album, on } = self;
         if let Some(on) = on {
             let id = node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
-            node.keep_json(SPACE, &id.0, &on).await?;
+            node.commit(SWITCHES.put(&id, &on)).await?;
         }
         let list = |node: &mut Node| {
             let switch = |album: &Album| NoticeSwitch {

@@ -19,6 +19,7 @@ mod open_ports;
 
 use std::net::{IpAddr, SocketAddr};
 
+use crate::space::{IfUnreadable, Single, Space};
 use central::client::Fingerprint;
 use messages::Failure;
 use net::Net;
@@ -31,10 +32,14 @@ pub use crate::access::reach::invitees::{GuestAccess, Network, open_to_guests, o
 pub use crate::common::{is_loopback, own_addresses, reachable_addresses, way_name};
 pub use open_ports::list_open_ports;
 
+/// The port on which this home has accepted connections last.
+pub(crate) const LAST_PORT: Single<u16> = Space::plain("node", IfUnreadable::Absent).under(b"port");
+
 /// The database key that exists once an invitation has opened this node to the local network.
-pub(crate) const HAS_INVITED_KEY: &[u8] = b"lan";
+pub(crate) const HAS_INVITED: Single<()> = Space::marks("node", IfUnreadable::Absent).under(b"lan");
 /// The database key that exists once this node has listened for the local network with the built-in central of another machine.
-const HAD_OTHERS_CENTRAL_KEY: &[u8] = b"had-others-central";
+pub(crate) const HAD_OTHERS_CENTRAL: Single<()> =
+    Space::marks("node", IfUnreadable::Absent).under(b"had-others-central");
 
 impl Node {
     /// Whether this home's central is the built-in one of another machine. Few members share such a central.
@@ -45,7 +50,7 @@ impl Node {
 
     /// The IP address on which this node listens for the local network from its start, if it does.
     pub(crate) fn lan_address_at_start(&self) -> Option<IpAddr> {
-        let had_others_central = self.db().get("node", HAD_OTHERS_CENTRAL_KEY).ok().flatten().is_some();
+        let had_others_central = HAD_OTHERS_CENTRAL.value(self.db()).is_some();
 
         if had_others_central || !self.config.central.is_on_this_machine() {
             self.lan_address_if_allowed()
@@ -57,7 +62,7 @@ impl Node {
     /// Called when the node listens on `address`. Members who reach it there must still do so once it has its own central.
     pub(crate) fn note_others_central(&mut self, address: SocketAddr) {
         if self.uses_others_built_in_central() && !address.ip().is_loopback() {
-            self.put("node", HAD_OTHERS_CENTRAL_KEY, Vec::new());
+            self.queue(HAD_OTHERS_CENTRAL.set(&()));
         }
     }
 
@@ -71,19 +76,19 @@ impl Node {
     /// [`Node::lan_address_if_allowed`], but `None` until an invitation has opened this node to the local network. If the
     /// database cannot say, the node stays closed.
     pub(crate) fn lan_address_if_opened(&self) -> Option<IpAddr> {
-        let has_invited = self.db().get("node", HAS_INVITED_KEY).ok().flatten().is_some();
+        let has_invited = HAS_INVITED.value(self.db()).is_some();
         self.lan_address_if_allowed().filter(|_| has_invited)
     }
 
     /// Notes that this node listens for the local network now, so that it does so after a restart too.
     fn note_open_to_lan(&mut self, address: SocketAddr) {
-        self.put("node", HAS_INVITED_KEY, Vec::new());
+        self.queue(HAS_INVITED.set(&()));
         self.note_listen_address(address);
     }
 
     /// Stores the port of a new listener, so that the next start takes the same one.
     fn note_listen_address(&mut self, address: SocketAddr) {
-        self.put("node", b"port", address.port().to_be_bytes().to_vec());
+        self.queue(LAST_PORT.set(&address.port()));
         // The update tells the central the new address, and the central tells the other members.
         self.central.request_update();
     }

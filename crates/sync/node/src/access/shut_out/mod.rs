@@ -14,13 +14,13 @@
 //! of who has heard, and `restored` of the albums that a backup may have taken back to earlier members.
 
 pub(crate) mod exchange;
-mod pauses;
+pub(crate) mod pauses;
 mod proofs;
-mod receipts;
-mod restored;
-mod revocations;
+pub(crate) mod receipts;
+pub(crate) mod restored;
+pub(crate) mod revocations;
 
-pub use revocations::OWN_SPACE as OWN_REVOCATIONS_SPACE;
+pub use revocations::OWN_REVOCATIONS;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;

@@ -4,6 +4,7 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
 use engine::{NewsRecord, NewsToStore, Pause};
@@ -12,7 +13,8 @@ use store::Write;
 use crate::run::{Node, Snapshot};
 
 /// The database's space of the engine's [`NewsRecord`]s, by album and key.
-const SPACE: &str = "member-news";
+pub(crate) const MEMBER_NEWS: Space<(AlbumId, Vec<u8>), NewsRecord> =
+    Space::json("member-news", IfUnreadable::Absent);
 
 /// A member who gets nothing although the album here has them.
 #[derive(Debug, Clone, Copy)]
@@ -48,10 +50,8 @@ impl Snapshot {
 impl Node {
     /// Hands the engine what it had stored. It is called before the albums are loaded.
     pub(crate) fn load_member_news(&mut self) -> Result<(), store::ReadError> {
-        for (key, json) in self.db().scan(SPACE, b"")? {
-            if let (Some(album), Ok(record)) = (key.first_chunk(), serde_json::from_slice(&json)) {
-                self.engine.restore_news(AlbumId(*album), record);
-            }
+        for ((album, _), record) in MEMBER_NEWS.try_scan(self.db(), &())? {
+            self.engine.restore_news(album, record);
         }
         Ok(())
     }
@@ -95,14 +95,10 @@ pub(crate) fn member_news_writes(news: &[NewsToStore]) -> impl Iterator<Item = W
 
 /// The write that stores a record, or with `None` deletes it.
 pub(crate) fn member_news_write(album: AlbumId, key: &[u8], record: Option<&NewsRecord>) -> Write {
-    let key = [&album.0[..], key].concat();
-
+    let key = (album, key.to_vec());
     match record {
-        Some(record) => {
-            let value = serde_json::to_vec(record).expect("plain data has a JSON text");
-            Write::Put { space: SPACE, key, value }
-        }
-        None => Write::Delete { space: SPACE, key },
+        Some(record) => MEMBER_NEWS.put(&key, record),
+        None => MEMBER_NEWS.delete(&key),
     }
 }
 

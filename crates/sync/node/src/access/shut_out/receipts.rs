@@ -8,6 +8,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
@@ -20,12 +21,12 @@ use crate::health::jobs::DAY_MS;
 use crate::run::{Node, Snapshot, clock_ms};
 
 /// The database's space of the receipts, by their subjects as JSON.
-const SPACE: &str = "shut-out-receipts";
+pub(crate) const RECEIPTS: Space<Subject, Receipt> = Space::json("shut-out-receipts", IfUnreadable::Absent);
 /// For so long a receipt is kept. A computer that is gone for good would otherwise be named for ever.
 const KEPT_MS: u64 = 30 * DAY_MS;
 
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct Receipt {
+pub(crate) struct Receipt {
     at_ms: u64,
     heard: BTreeSet<PublicKey>,
 }
@@ -44,14 +45,18 @@ pub struct Progress {
 }
 
 pub(super) fn load(db: &Db) -> Result<BTreeMap<Subject, Receipt>, store::ReadError> {
-    let read = |(key, value): store::KeyValue| {
-        Some((serde_json::from_slice(&key).ok()?, serde_json::from_slice(&value).ok()?))
-    };
-    Ok(db.scan(SPACE, b"")?.into_iter().filter_map(read).collect())
+    Ok(RECEIPTS.try_scan(db, &())?.into_iter().collect())
 }
 
-fn key_of(subject: &Subject) -> Vec<u8> {
-    serde_json::to_vec(subject).expect("plain data has a JSON text")
+/// As a key, a subject is stored as JSON.
+impl crate::space::Plain for Subject {
+    fn write(&self, bytes: &mut Vec<u8>) {
+        serde_json::to_writer(bytes, self).expect("plain data has a JSON text");
+    }
+
+    fn take(bytes: &mut &[u8]) -> Option<Self> {
+        serde_json::from_slice(std::mem::take(bytes)).ok()
+    }
 }
 
 impl Subject {
@@ -189,7 +194,7 @@ impl Node {
     }
 
     fn store_receipt(&mut self, subject: Subject, receipt: Receipt) {
-        self.put_json(SPACE, &key_of(&subject), &receipt);
+        self.queue(RECEIPTS.put(&subject, &receipt));
         Arc::make_mut(&mut self.shut_out.receipts).insert(subject, receipt);
     }
 
@@ -215,7 +220,7 @@ impl Node {
     pub(crate) fn note_what_links_show(&mut self) {
         for (subject, receipt) in self.shut_out.receipts.clone().iter() {
             if self.effect_of(*subject, receipt).is_none() {
-                self.delete(SPACE, &key_of(subject));
+                self.queue(RECEIPTS.delete(subject));
                 Arc::make_mut(&mut self.shut_out.receipts).remove(subject);
                 continue;
             }

@@ -6,23 +6,24 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::Album;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use engine::Reception;
 use serde::{Deserialize, Serialize};
-use store::{CommitError, Db, Write};
+use store::{CommitError, Db};
 
 use crate::common::KnownDevice;
 use crate::health::jobs::DAY_MS;
 use crate::run::{Node, Snapshot, clock_ms};
 
-const SPACE: &str = "node";
-const KEY: &[u8] = b"restored-albums";
+pub(crate) const RESTORED: Single<Restored> =
+    Space::json("node", IfUnreadable::Absent).under(b"restored-albums");
 /// For so long the user is shown the members, if none of them answers.
 const SHOWN_MS: u64 = 30 * DAY_MS;
 
 #[derive(Clone, Default, Serialize, Deserialize)]
-pub(super) struct Restored {
+pub(crate) struct Restored {
     at_ms: u64,
     albums: BTreeSet<AlbumId>,
 }
@@ -38,16 +39,13 @@ pub struct Recipients {
 
 impl Restored {
     pub(super) fn load(db: &Db) -> Result<Self, store::ReadError> {
-        let stored = db.get(SPACE, KEY)?;
-        Ok(stored.and_then(|json| serde_json::from_slice(&json).ok()).unwrap_or_default())
+        Ok(RESTORED.try_value(db)?.unwrap_or_default())
     }
 }
 
 /// Called by a restore, while no node runs.
 pub fn note_restore(db: &Db, albums: BTreeSet<AlbumId>) -> Result<(), CommitError> {
-    let value =
-        serde_json::to_vec(&Restored { at_ms: clock_ms(), albums }).expect("plain data has a JSON text");
-    db.commit_wait(vec![Write::Put { space: SPACE, key: KEY.to_vec(), value }])
+    db.commit_wait(vec![RESTORED.set(&Restored { at_ms: clock_ms(), albums })])
 }
 
 impl Recipients {
@@ -112,7 +110,7 @@ impl Node {
         albums.insert(id);
 
         let restored = Restored { at_ms: clock_ms(), albums };
-        self.put_json(SPACE, KEY, &restored);
+        self.queue(RESTORED.set(&restored));
         self.shut_out.restored = Arc::new(restored);
     }
 
@@ -126,7 +124,7 @@ impl Node {
         albums.extend(restored.albums.iter().filter(|id| self.left_out.contains(id)));
         if albums != restored.albums {
             let restored = Restored { at_ms: restored.at_ms, albums };
-            self.put_json(SPACE, KEY, &restored);
+            self.queue(RESTORED.set(&restored));
             self.shut_out.restored = Arc::new(restored);
         }
     }

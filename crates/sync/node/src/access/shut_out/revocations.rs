@@ -6,6 +6,7 @@
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::{PublicKey, UserId};
 use crdt::keys::Revocation;
 use store::Db;
@@ -14,11 +15,12 @@ use crate::news;
 use crate::run::{Node, clock_ms};
 
 /// The database's space of the user's own revocations, by device.
-pub const OWN_SPACE: &str = "revoked";
+pub const OWN_REVOCATIONS: Space<PublicKey, Revocation> = Space::json("revoked", IfUnreadable::Absent);
 /// The space of the times at which this computer first knew of the user's own revocations, by device.
-const OWN_TIMES_SPACE: &str = "revoked-since";
+pub(crate) const OWN_TIMES: Space<PublicKey, u64> = Space::json("revoked-since", IfUnreadable::Absent);
 /// The space of other users' revocations, by user and device.
-const OTHERS_SPACE: &str = "revoked-of-others";
+pub(crate) const OF_OTHERS: Space<(UserId, PublicKey), Revocation> =
+    Space::json("revoked-of-others", IfUnreadable::Absent);
 /// Most revocations of other users. When the set is full, a further one can only take the place of a less deserving one.
 const REVOCATIONS_MAX: usize = 4_096;
 /// Most revocations that are checked in one turn of the node's loop. The rest comes again with the central's next answer.
@@ -28,10 +30,7 @@ const CHECKS_PER_TURN_MAX: usize = 512;
 pub(super) struct Revocations(BTreeMap<UserId, BTreeMap<PublicKey, Revocation>>);
 
 pub(super) fn load_own_times(db: &Db) -> Result<BTreeMap<PublicKey, u64>, store::ReadError> {
-    let read = |(key, value): store::KeyValue| {
-        Some((PublicKey(key.try_into().ok()?), serde_json::from_slice(&value).ok()?))
-    };
-    Ok(db.scan(OWN_TIMES_SPACE, b"")?.into_iter().filter_map(read).collect())
+    Ok(OWN_TIMES.try_scan(db, &())?.into_iter().collect())
 }
 
 /// What a further revocation needs in order to be kept.
@@ -45,10 +44,10 @@ enum Room {
 impl Revocations {
     pub(super) fn load(db: &Db) -> Result<Self, store::ReadError> {
         let mut revocations = Revocations::default();
-        for (_, json) in db.scan(OWN_SPACE, b"")?.into_iter().chain(db.scan(OTHERS_SPACE, b"")?) {
-            if let Some(revocation) = serde_json::from_slice(&json).ok().filter(Revocation::is_valid) {
-                revocations.insert(revocation);
-            }
+        let own = OWN_REVOCATIONS.try_scan(db, &())?.into_iter().map(|(_, revocation)| revocation);
+        let of_others = OF_OTHERS.try_scan(db, &())?.into_iter().map(|(_, revocation)| revocation);
+        for revocation in own.chain(of_others).filter(Revocation::is_valid) {
+            revocations.insert(revocation);
         }
         Ok(revocations)
     }
@@ -132,18 +131,18 @@ impl Node {
                 Room::Free => {}
                 Room::InPlaceOf(other, its_device) => {
                     Arc::make_mut(&mut self.shut_out.revocations).remove(&other, &its_device);
-                    self.delete(OTHERS_SPACE, &[other.0, its_device.0].concat());
+                    self.queue(OF_OTHERS.delete(&(other, its_device)));
                 }
             }
 
             if Some(user) == me {
                 let since_ms = clock_ms();
                 Arc::make_mut(&mut self.shut_out.own_times).insert(device, since_ms);
-                self.put_json(OWN_TIMES_SPACE, &device.0, &since_ms);
-                self.put_json(OWN_SPACE, &device.0, &revocation);
+                self.queue(OWN_TIMES.put(&device, &since_ms));
+                self.queue(OWN_REVOCATIONS.put(&device, &revocation));
                 self.revocations.insert(device, revocation.clone());
             } else {
-                self.put_json(OTHERS_SPACE, &[user.0, device.0].concat(), &revocation);
+                self.queue(OF_OTHERS.put(&(user, device), &revocation));
             }
             Arc::make_mut(&mut self.shut_out.revocations).insert(revocation.clone());
             kept.push(revocation);

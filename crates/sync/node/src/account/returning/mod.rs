@@ -17,6 +17,7 @@ pub mod offered;
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey};
 use engine::Standing;
@@ -32,7 +33,7 @@ pub(crate) const SEARCH_MS: u64 = 30 * 24 * 3600 * 1000;
 /// The id that stands for an album which is not known yet. No album has it, as ids are hashes.
 pub const NO_ALBUM: AlbumId = AlbumId([0; 32]);
 /// The database key of the time at which the search ends.
-const SEARCH_END_KEY: &[u8] = b"album-search";
+pub(crate) const SEARCH_END: Single<u64> = Space::json("node", IfUnreadable::Absent).under(b"album-search");
 /// Pause between two checks whether an album has arrived. It doubles up to [`CHECK_PAUSE_MAX`].
 const CHECK_PAUSE_MIN: Duration = Duration::from_millis(25);
 const CHECK_PAUSE_MAX: Duration = Duration::from_secs(2);
@@ -47,7 +48,7 @@ type FetchTask = AbortOnDropHandle<Option<()>>;
 /// 1970.
 pub async fn begin(handle: &Handle) -> Result<u64, Failure> {
     let end_ms = clock_ms() + SEARCH_MS;
-    handle.keep_json("node", SEARCH_END_KEY, &end_ms).await?;
+    handle.commit(SEARCH_END.set(&end_ms)).await?;
     let ask_linked = |node: &mut Node| {
         for (peer, task) in &mut node.album_sources.0 {
             *task = Some(start_fetching(&node.readable.handle, *peer));
@@ -68,7 +69,7 @@ pub async fn fetch_from_own_device(handle: &Handle) -> Option<()> {
 }
 
 pub(crate) fn is_searching(node: &Node) -> bool {
-    node.get_json::<u64>("node", SEARCH_END_KEY).is_some_and(|end| clock_ms() < end)
+    SEARCH_END.value(node.db()).is_some_and(|end| clock_ms() < end)
 }
 
 /// Whether a device has been asked for albums, and they have not all arrived.

@@ -3,6 +3,7 @@
 
 use std::sync::{Arc, OnceLock};
 
+use crate::space::{IfUnreadable, Space};
 use parking_lot::{MappedMutexGuard, Mutex, MutexGuard};
 use store::{Db, Write};
 
@@ -10,9 +11,9 @@ use super::file_list::{BUCKET_COUNT, FileList};
 use super::record::{CopyKind, CopyRecord};
 
 /// The database's space of the records, by [`key_of`].
-const RECORDS_SPACE: &str = "further_copies";
+pub(crate) const RECORDS: Space<[u8; 32], CopyRecord> = Space::json("further_copies", IfUnreadable::Absent);
 /// The space of the lists. The key is that of the record, and then the number of the bucket.
-const FILES_SPACE: &str = "further_files";
+pub(crate) const FILES: Space<([u8; 32], u8), Vec<u8>> = Space::plain("further_files", IfUnreadable::Absent);
 /// Most records of one kind, and most earlier ones. Beyond that, the one that was written longest ago is forgotten.
 pub(super) const RECORDS_OF_KIND_MAX: usize = 16;
 
@@ -28,8 +29,8 @@ impl Remembered {
     pub fn files(&self, db: &Db) -> &FileList {
         self.files.get_or_init(|| {
             let mut files = FileList::new([]);
-            for (key, bytes) in db.scan(FILES_SPACE, &key_of(&self.record)).unwrap_or_default() {
-                files.set_bucket(key.last().map_or(BUCKET_COUNT, |number| usize::from(*number)), &bytes);
+            for ((_, number), bytes) in FILES.scan(db, &key_of(&self.record)) {
+                files.set_bucket(usize::from(number), &bytes);
             }
             files
         })
@@ -70,9 +71,9 @@ impl Memory {
         for number in 0..BUCKET_COUNT {
             let key = bucket_key(&record, number);
             let value = files.bucket_bytes(number);
-            let is_stored = db.get(FILES_SPACE, &key).is_ok_and(|stored| stored.unwrap_or_default() == value);
+            let is_stored = FILES.try_get(db, &key).is_ok_and(|stored| stored.unwrap_or_default() == value);
             if !is_stored {
-                writes.push(Write::Put { space: FILES_SPACE, key, value });
+                writes.push(FILES.put(&key, &value));
             }
         }
 
@@ -129,13 +130,12 @@ pub(super) fn store_record(db: &Db, record: &CopyRecord) {
 
 /// Leaves out records that it cannot read, such as those of a newer program's kinds.
 fn load(db: &Db) -> Vec<Remembered> {
-    let values = db.scan(RECORDS_SPACE, b"").unwrap_or_default();
-    let records = values.iter().filter_map(|(_, value)| serde_json::from_slice(value).ok());
+    let records = RECORDS.scan(db, &()).into_iter().map(|(_, record)| record);
 
     records.map(|record| Remembered { record, files: Arc::default() }).collect()
 }
 
-fn key_of(record: &CopyRecord) -> Vec<u8> {
+fn key_of(record: &CopyRecord) -> [u8; 32] {
     // A place has one current record, and an earlier one for each other folder that was there.
     let name = if record.is_earlier {
         serde_json::to_vec(&(record.kind, &record.place, record.folder_id))
@@ -144,24 +144,21 @@ fn key_of(record: &CopyRecord) -> Vec<u8> {
     };
     let name = name.expect("plain data has a JSON text");
 
-    blake3::hash(&name).as_bytes().to_vec()
+    blake3::hash(&name).into()
 }
 
-fn bucket_key(record: &CopyRecord, number: usize) -> Vec<u8> {
-    let mut key = key_of(record);
-    key.push(number as u8);
-    key
+fn bucket_key(record: &CopyRecord, number: usize) -> ([u8; 32], u8) {
+    (key_of(record), number as u8)
 }
 
 fn write_of(record: &CopyRecord) -> Write {
-    let value = serde_json::to_vec(record).expect("plain data has a JSON text");
-    Write::Put { space: RECORDS_SPACE, key: key_of(record), value }
+    RECORDS.put(&key_of(record), record)
 }
 
 fn deletions_of(record: &CopyRecord) -> Vec<Write> {
-    let mut deletions = vec![Write::Delete { space: RECORDS_SPACE, key: key_of(record) }];
+    let mut deletions = vec![RECORDS.delete(&key_of(record))];
     for number in 0..BUCKET_COUNT {
-        deletions.push(Write::Delete { space: FILES_SPACE, key: bucket_key(record, number) });
+        deletions.push(FILES.delete(&bucket_key(record, number)));
     }
     deletions
 }

@@ -15,7 +15,7 @@
 pub mod file_list;
 mod folder_id;
 mod folders;
-mod memory;
+pub(crate) mod memory;
 pub mod record;
 pub mod spare_records;
 

@@ -5,6 +5,7 @@
 
 use std::path::Path;
 
+use crate::space::{IfUnreadable, Space};
 use central::client::Fingerprint;
 use central::embedded::Embedded;
 use central::reach::Reach;
@@ -14,6 +15,9 @@ use super::{check_of_error, machine_off_message};
 use crate::health::diagnose::CentralCheck;
 use crate::run::{Handle, Node};
 use crate::{CentralChoice, news};
+
+/// The key that each central showed first, by its address.
+pub(crate) const PINNED_KEYS: Space<String, Fingerprint> = Space::plain("central-keys", IfUnreadable::Absent);
 
 /// A connection with a central that has proved its key.
 pub(crate) struct CentralConnection {
@@ -117,12 +121,12 @@ async fn join_embedded_central(
 
 /// The key that the central at this address has to show.
 pub fn pinned_key(node: &Node, address: &str) -> Option<Fingerprint> {
-    node.db().get("central-keys", address.as_bytes()).ok().flatten()?.try_into().ok()
+    PINNED_KEYS.get(node.db(), &address.to_owned())
 }
 
 /// Notes the key that the central at this address has to show from now on.
 pub fn pin_key(node: &Node, address: &str, key: Fingerprint) {
-    node.put("central-keys", address.as_bytes(), key.to_vec());
+    node.queue(PINNED_KEYS.put(&address.to_owned(), &key));
 }
 
 /// Counts what only a broken or a false central does. If it shows another key than before, the user is told, because

@@ -6,6 +6,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use crate::space::{IfUnreadable, Marks, Space};
 use central::proto::{AlbumList, Member};
 use crdt::Album;
 use crdt::fact::Role;
@@ -15,7 +16,7 @@ use crdt::keys::Certificate;
 use crate::run::{Node, Snapshot};
 
 /// The database's space of the albums in which this device has changed a role that the central has not heard of.
-pub(crate) const UNANNOUNCED_SPACE: &str = "unannounced-members";
+pub(crate) const UNANNOUNCED: Marks<AlbumId> = Space::marks("unannounced-members", IfUnreadable::Absent);
 
 /// What this device knows of the lists at its central.
 #[derive(Clone, Default)]
@@ -142,10 +143,8 @@ impl Snapshot {
 
 impl Node {
     pub(crate) fn load_unannounced_changes(&mut self) -> Result<(), store::ReadError> {
-        for (key, _) in self.db().scan(UNANNOUNCED_SPACE, b"")? {
-            if let Ok(album) = key.try_into() {
-                self.central.lists.unannounced.entry(AlbumId(album)).or_default();
-            }
+        for album in UNANNOUNCED.try_keys(self.db())? {
+            self.central.lists.unannounced.entry(album).or_default();
         }
         Ok(())
     }
@@ -159,7 +158,7 @@ impl Node {
     /// Notes that this device has just changed a role.
     pub(crate) fn note_own_role_change(&mut self, id: AlbumId) {
         *self.central.lists.unannounced.entry(id).or_default() += 1;
-        self.put(UNANNOUNCED_SPACE, &id.0, vec![1]);
+        self.queue(UNANNOUNCED.mark(&id));
     }
 
     /// Notes that the central has stored a list of this device. `announces` is that of its [`ListToSend`].
@@ -174,7 +173,7 @@ impl Node {
 
     pub(crate) fn forget_unannounced_change(&mut self, id: AlbumId) {
         if self.central.lists.unannounced.remove(&id).is_some() {
-            self.delete(UNANNOUNCED_SPACE, &id.0);
+            self.queue(UNANNOUNCED.delete(&id));
         }
     }
 }

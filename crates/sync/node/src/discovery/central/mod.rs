@@ -18,10 +18,10 @@
 
 mod album_lists;
 mod album_updates;
-mod connecting;
+pub(crate) mod connecting;
 mod for_commands;
 mod joining;
-mod list_to_send;
+pub(crate) mod list_to_send;
 mod machine;
 mod member_devices;
 mod member_ops;
@@ -29,7 +29,7 @@ mod own_devices;
 mod reconnecting;
 mod session;
 mod trouble;
-mod uninvited;
+pub(crate) mod uninvited;
 
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
@@ -55,7 +55,7 @@ pub(crate) use connecting::connect;
 pub use connecting::{pin_key, pinned_key};
 pub use for_commands::{client_failure, wait_for_client};
 pub use joining::{JoinUnderWay, Joins};
-pub(crate) use list_to_send::UNANNOUNCED_SPACE;
+pub(crate) use list_to_send::UNANNOUNCED;
 pub use machine::way_home_hint;
 pub use machine::{central_machine, machine_off_message};
 pub(crate) use member_devices::has_arrived;

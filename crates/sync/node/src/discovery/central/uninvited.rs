@@ -5,6 +5,7 @@
 //! connected member who still answers about the album counts more. A removal that a member proves is noted here too, and no member
 //! answers after that (`shut_out`).
 
+use crate::space::{IfUnreadable, Space};
 use crdt::Album;
 use crdt::fact::Role;
 use crdt::id::AlbumId;
@@ -15,7 +16,7 @@ use crate::news::ToldMembership;
 use crate::run::{Node, Snapshot};
 
 /// The part of the home's database that holds removals which only the central has reported.
-const UNINVITED: &str = "uninvited";
+pub(crate) const UNINVITED: Space<AlbumId, String> = Space::plain("uninvited", IfUnreadable::Absent);
 
 impl Snapshot {
     /// Who removed this user from an album, according to the central. `None` also if a connected member still answers about it.
@@ -38,7 +39,7 @@ impl Node {
         if is_known || self.central.uninvited.contains_key(&album) {
             return;
         }
-        self.put(UNINVITED, &album.0, by.clone().into_bytes());
+        self.queue(UNINVITED.put(&album, &by));
         self.central.uninvited.insert(album, by.clone());
         self.told_membership.insert(album, ToldMembership::Removed);
         news::report(self, Some(name), News::Uninvited { by });
@@ -49,7 +50,7 @@ impl Node {
     pub(crate) fn forget_uninvited(&mut self, album: &AlbumId) -> bool {
         let was_told = self.central.uninvited.remove(album).is_some();
         if was_told {
-            self.delete(UNINVITED, &album.0);
+            self.queue(UNINVITED.delete(album));
         }
         was_told
     }
@@ -63,11 +64,8 @@ impl Node {
     }
 
     pub(crate) fn load_uninvited(&mut self) -> Result<(), store::ReadError> {
-        for (key, by) in self.db().scan(UNINVITED, b"")? {
-            if let (Ok(album), Ok(by)) = (key.try_into(), String::from_utf8(by)) {
-                self.central.uninvited.insert(AlbumId(album), by);
-            }
-        }
+        let stored = UNINVITED.try_scan(self.db(), &())?;
+        self.central.uninvited.extend(stored);
         Ok(())
     }
 }

@@ -19,6 +19,7 @@ use std::net::{IpAddr, Ipv6Addr, SocketAddr, SocketAddrV4};
 use std::sync::Arc;
 use std::time::Duration;
 
+use crate::space::{IfUnreadable, Single, Space};
 use crdt::id::InviteId;
 use dht::{Dht, PublicAddress, SigningKey};
 use net::Net;
@@ -36,11 +37,12 @@ use open_port::OpenPort;
 /// Number of DHT nodes to remember for the next start.
 const NODES_KEPT: usize = 32;
 /// The database key of the remembered DHT nodes.
-const NODES_KEY: &[u8] = b"dht";
+pub(crate) const DHT_NODES: Single<Vec<SocketAddrV4>> =
+    Space::json("node", IfUnreadable::Remade).under(b"dht");
 /// The same for IPv6.
-const IPV6_NODES_KEY: &[u8] = b"dht6";
+pub(crate) const IPV6_NODES: Single<Vec<String>> = Space::json("node", IfUnreadable::Remade).under(b"dht6");
 /// The database key that exists once the user has invited somebody or typed a code.
-const INTERNET_ALLOWED_KEY: &[u8] = b"internet";
+pub(crate) const INTERNET_ALLOWED: Single<()> = Space::marks("node", IfUnreadable::Absent).under(b"internet");
 /// Largest number of this machine's global IPv6 addresses that others are told.
 const GLOBAL_ADDRESSES_MAX: usize = 2;
 /// How long [`Internet::public_address`] waits for DHT nodes.
@@ -114,8 +116,8 @@ impl Internet {
         }
         let open = async || {
             let read_nodes = |node: &mut Node| -> (Vec<SocketAddrV4>, Vec<String>) {
-                let ipv6_nodes = node.get_json("node", IPV6_NODES_KEY).unwrap_or_default();
-                (node.get_json("node", NODES_KEY).unwrap_or_default(), ipv6_nodes)
+                let ipv6_nodes = IPV6_NODES.value(node.db()).unwrap_or_default();
+                (DHT_NODES.value(node.db()).unwrap_or_default(), ipv6_nodes)
             };
             let (remembered_nodes, ipv6_nodes) = handle.with(read_nodes).await.unwrap_or_default();
             let entry_nodes = [self.0.first_nodes.clone(), ipv6_nodes].concat();
@@ -162,7 +164,7 @@ impl Node {
     /// Whether this home looks for members across the internet: the settings allow it, and the user has invited
     /// somebody or typed a code.
     pub fn searches_internet(&self) -> bool {
-        let was_allowed = || self.db().get("node", INTERNET_ALLOWED_KEY).ok().flatten().is_some();
+        let was_allowed = || INTERNET_ALLOWED.value(self.db()).is_some();
         // There is such an address once somebody was invited, also if no DHT node answered at that time.
         self.internet.is_on() && (self.lan_address_if_opened().is_some() || was_allowed())
     }
@@ -176,19 +178,19 @@ impl Node {
 
     /// Notes that the user has invited somebody or typed a code, so that this home may use the internet.
     pub fn allow_internet_search(&self) {
-        self.put("node", INTERNET_ALLOWED_KEY, Vec::new());
+        self.queue(INTERNET_ALLOWED.set(&()));
     }
 
     /// Stores the DHT nodes that answered, as those of the settings may be gone at the next start.
     pub(crate) fn keep_dht_nodes(&self) {
         let nodes = self.internet.opened_dht().map(Dht::nodes).unwrap_or_default();
         if !nodes.is_empty() {
-            self.put_json("node", NODES_KEY, &nodes.iter().take(NODES_KEPT).collect::<Vec<_>>());
+            self.queue(DHT_NODES.set(&nodes.into_iter().take(NODES_KEPT).collect()));
         }
 
         let nodes = self.internet.opened_dht().map(Dht::ipv6_nodes).unwrap_or_default();
         if !nodes.is_empty() {
-            self.put_json("node", IPV6_NODES_KEY, &nodes.iter().take(NODES_KEPT).collect::<Vec<_>>());
+            self.queue(IPV6_NODES.set(&nodes.iter().take(NODES_KEPT).map(ToString::to_string).collect()));
         }
     }
 }

@@ -7,6 +7,7 @@
 use std::net::{IpAddr, SocketAddr};
 use std::time::Duration;
 
+use crate::discovery::central_choice::JOINED_CENTRAL;
 use central::client::Fingerprint;
 use central::lan::{CENTRALS, Heard, Lan};
 use central::{Client, Pin};
@@ -99,9 +100,8 @@ impl Node {
         }
         // The address is kept in up to four places: with the key, from `join`, in the account, and in the running settings.
         pin_key(self, &new_address, key);
-        let stored_address = self.db().get("node", b"central").ok().flatten();
-        if stored_address.is_some_and(|stored| stored == old_address.as_bytes()) {
-            self.put("node", b"central", new_address.clone().into_bytes());
+        if JOINED_CENTRAL.value(self.db()).as_ref() == Some(old_address) {
+            self.queue(JOINED_CENTRAL.set(&new_address));
         }
         let account = self.readable.account.as_mut();
         if let Some(account) = account.filter(|account| account.central.as_ref() == Some(old_address)) {

@@ -23,6 +23,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::AlbumId;
 use parking_lot::{Mutex, MutexGuard};
 use serde::{Deserialize, Serialize};
@@ -33,8 +34,8 @@ pub use rule::{DAY_MS, JobHealth, JobState};
 pub use watched_folders::NotAdded;
 pub(crate) use watched_folders::WatchedFolders;
 
-/// The database's space of the records.
-const SPACE: &str = "jobs";
+/// By the JSON of each job's key.
+pub(crate) const RECORDS: Space<Vec<u8>, Record> = Space::json("jobs", IfUnreadable::Remade);
 /// A success alone is written only if the stored one is this much older.
 const SUCCESS_STORED_EVERY_MS: u64 = 60 * 60 * 1000;
 /// A job that runs in another process leaves the list if it has not reported for this long.
@@ -100,7 +101,7 @@ pub enum Channel {
 }
 
 #[derive(Serialize, Deserialize)]
-struct Record {
+pub(crate) struct Record {
     job: Job,
     health: JobHealth,
     /// The notices that were delivered since the job was last well.
@@ -131,11 +132,9 @@ impl JobRecords {
     /// Leaves out records that it cannot read, such as those of a newer program's kinds.
     pub(crate) fn load(db: &store::Db) -> Self {
         let mut records = BTreeMap::new();
-        for (_, value) in db.scan(SPACE, b"").unwrap_or_default() {
-            if let Ok(mut record) = serde_json::from_slice::<Record>(&value) {
-                record.stored = record.health.clone();
-                records.insert(record.job.key(), record);
-            }
+        for (_, mut record) in RECORDS.scan(db, &()) {
+            record.stored = record.health.clone();
+            records.insert(record.job.key(), record);
         }
         JobRecords(Arc::new(Mutex::new(records)))
     }
@@ -255,14 +254,13 @@ impl<'a> Jobs<'a> {
 
     fn store(self, record: &mut Record) {
         record.stored = record.health.clone();
-        let key = to_json(&record.job.key());
-        let value = to_json(record);
-        self.0.enqueue(move |node| node.put(SPACE, &key, value));
+        let write = RECORDS.put(&to_json(&record.job.key()), record);
+        self.0.enqueue(move |node| node.queue(write));
     }
 
     fn delete(self, key: &Key) {
-        let key = to_json(key);
-        self.0.enqueue(move |node| node.delete(SPACE, &key));
+        let write = RECORDS.delete(&to_json(key));
+        self.0.enqueue(move |node| node.queue(write));
     }
 }
 

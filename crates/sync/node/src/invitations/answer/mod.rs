@@ -11,7 +11,7 @@
 //! and from the invite. `state` holds an exchange between the steps 2 and 3.
 
 mod membership;
-mod seat_notes;
+pub(crate) mod seat_notes;
 mod state;
 
 use central::proto::{Bytes, End, ExchangeId, MailboxKind, MailboxState};
@@ -28,7 +28,7 @@ use membership::let_in;
 pub use membership::grant_durably;
 pub(crate) use membership::warn_of_doubled_seats;
 pub use membership::{JoinRefusal, grant_membership};
-pub(crate) use seat_notes::SPACE;
+pub(crate) use seat_notes::SEAT_NOTES;
 pub use seat_notes::{SeatNote, TakenSeat, stop_answering};
 pub(crate) use seat_notes::{forget_expired_seats, store_note};
 pub use state::{AnsweredExchange, Codes, Mail};
@@ -200,7 +200,7 @@ async fn answer_claim(handle: Handle, client: Client, exchange: ExchangeId, thir
         Err(_) => return,
     };
     let AnsweredExchange { responder, invite, seat: id, inviter, central } = answered_exchange;
-    let read_note = handle.with(move |node| node.get_json::<SeatNote>(SPACE, &id.0));
+    let read_note = handle.with(move |node| SEAT_NOTES.try_get(node.db(), &id).ok().flatten());
     let Ok(Some(note)) = read_note.await else { return };
     let Ok(claim) = responder.read_claim(&third_message.0) else {
         return burn_seat(&handle, &client, exchange, TakenSeat { id, note }).await;

@@ -4,14 +4,18 @@
 //! seat (`seats::take_seat`). The note with that message's hash is on disk before the node answers. The same message may come
 //! again after a lost connection; any other needs another seat.
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::{Digest, InviteId};
 use messages::Failure;
 use serde::{Deserialize, Serialize};
 
 use crate::run::{Handle, Node, clock_ms};
 
-/// The part of the home's database that holds the [`SeatNote`]s.
-pub(crate) const SPACE: &str = "codes";
+/// A seat whose note cannot be read counts as used, so that nobody gets a second guess.
+pub(crate) const SEAT_NOTES: Space<InviteId, SeatNote> = Space::json(
+    "codes",
+    IfUnreadable::Means(|| SeatNote { first_message: Digest([0; 32]), is_over: true, until: 0 }),
+);
 
 /// What a node remembers, also after a restart, of a seat for which it answered.
 #[derive(Clone, PartialEq, Eq, Serialize, Deserialize)]
@@ -41,7 +45,7 @@ pub struct TakenSeat {
 
 /// Stores the note on a seat, durably.
 pub(crate) async fn store_note(handle: &Handle, seat: InviteId, note: &SeatNote) -> Result<(), Failure> {
-    handle.keep_json(SPACE, &seat.0, note).await
+    handle.commit(SEAT_NOTES.put(&seat, note)).await
 }
 
 /// Makes this node stop answering for an invite, whatever the central says.
@@ -51,9 +55,9 @@ pub async fn stop_answering(handle: &Handle, id: InviteId, until: u64) -> Result
 
 /// Deletes the notes on seats whose invites have ended.
 pub(crate) fn forget_expired_seats(node: &Node) {
-    for (key, value) in node.db().scan(SPACE, b"").unwrap_or_default() {
-        if serde_json::from_slice::<SeatNote>(&value).map_or(true, |note| note.until < clock_ms()) {
-            node.delete(SPACE, &key);
+    for (seat, note) in SEAT_NOTES.scan(node.db(), &()) {
+        if note.until < clock_ms() {
+            node.queue(SEAT_NOTES.delete(&seat));
         }
     }
 }

@@ -10,6 +10,7 @@
 
 use std::time::Duration;
 
+use crate::discovery::central_choice::JOINED_CENTRAL;
 use ::central::proto::Code as CentralCode;
 use crdt::fact::Role;
 use crdt::id::AlbumId;
@@ -189,7 +190,7 @@ impl Drop for CentralOnTrial {
             let address = node.config.central.name().to_owned();
             match &node.account {
                 // The new central may have made this account without an answer, so `register` has to ask there.
-                Some(account) if !account.confirmed => node.put("node", b"central", address.into_bytes()),
+                Some(account) if !account.confirmed => node.queue(JOINED_CENTRAL.set(&address)),
                 Some(account) if account.central == Some(address) => {}
                 _ => former.restore(node),
             }

@@ -3,17 +3,18 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::id::{AlbumId, BlobHash};
 use decoder::explain::ExplainedError as _;
 use messages::Failure;
-use store::Write;
 
 use super::{BoxIndex, BoxedEdit, StackFile};
 use crate::common::has_quit;
 use crate::run::{Handle, Node, Snapshot};
 
 /// The database's space with each [`BoxedEdit`] as JSON. A key is the id of its album, its photo and its file.
-pub const SPACE: &str = "kept-boxes";
+pub const KEPT_BOXES: Space<Vec<u8>, Option<BoxedEdit>> =
+    Space::json("kept-boxes", IfUnreadable::Means(|| None));
 
 fn key_of(edit: &BoxedEdit) -> Vec<u8> {
     [edit.album.0, edit.photo.0, edit.edit.0].concat()
@@ -37,9 +38,8 @@ fn unreadable(key: &[u8]) -> Option<BoxedEdit> {
 }
 
 pub(crate) fn load(node: &mut Node) -> Result<(), store::ReadError> {
-    let rows = node.db().scan(SPACE, b"")?;
-    let edits =
-        rows.iter().filter_map(|(key, json)| serde_json::from_slice(json).ok().or_else(|| unreadable(key)));
+    let rows = KEPT_BOXES.try_scan(node.db(), &())?;
+    let edits = rows.into_iter().filter_map(|(key, edit)| edit.or_else(|| unreadable(&key)));
 
     node.boxes.kept = Arc::new(BoxIndex::new(edits.collect()));
     Ok(())
@@ -67,8 +67,8 @@ pub async fn keep(handle: &Handle, edits: Vec<BoxedEdit>) -> Result<(), Failure>
 
     let write_of = |edit: &BoxedEdit| {
         // What is too large is stored as a value that cannot be read.
-        let json = serde_json::to_vec(edit).ok().filter(|json| json.len() <= store::VALUE_BYTES_MAX);
-        Write::Put { space: SPACE, key: key_of(edit), value: json.unwrap_or_default() }
+        let key = key_of(edit);
+        KEPT_BOXES.put_if_it_fits(&key, &Some(edit.clone())).unwrap_or_else(|| KEPT_BOXES.put(&key, &None))
     };
     let writes = edits.iter().map(write_of).collect();
 

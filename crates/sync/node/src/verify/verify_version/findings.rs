@@ -6,10 +6,14 @@
 
 use std::collections::BTreeMap;
 
+use crate::space::{IfUnreadable, Space};
 use crdt::fact::Version;
 use crdt::id::BlobHash;
 
 use super::ENGINES;
+
+/// By [`Claim`]: 1 if the version is as stated, and 0 if not.
+pub(crate) const VERIFIED: Space<[u8; 32], u8> = Space::plain("verified", IfUnreadable::Remade);
 
 /// Largest number of findings to keep. Of more, some are forgotten; they are found again when they are needed.
 pub(crate) const FINDINGS_MAX: usize = 65_536;
@@ -53,11 +57,11 @@ impl Findings {
         self.0.get(&Claim::of(version, file)).copied()
     }
 
-    /// Takes in a finding from the database: the key is the claim, and the value is one byte, 1 for "as stated" and 0 for not.
-    pub fn load(&mut self, key: Vec<u8>, value: &[u8]) {
-        if let (Ok(key), [is_as_stated @ (0 | 1)]) = (key.try_into(), value) {
-            self.note(Claim(key), *is_as_stated == 1);
+    pub(crate) fn load(&mut self, db: &store::Db) -> Result<(), store::ReadError> {
+        for (claim, is_as_stated) in VERIFIED.try_scan(db, &())? {
+            self.note(Claim(claim), is_as_stated == 1);
         }
+        Ok(())
     }
 
     /// Notes a finding. If there are too many, one is forgotten, and returned.

@@ -7,7 +7,7 @@
 //!
 //! The work takes as long as the filters do, so callers run it on the blocking pool or on the thread of `version_audit`.
 
-mod findings;
+pub(crate) mod findings;
 mod investigation;
 
 use std::ops::ControlFlow;

@@ -4,6 +4,7 @@
 //! true; it is stored in the database under the version's [`Claim`], a hash of all that it states. That a version cannot be
 //! checked here is remembered only until the node ends.
 
+use crate::verify::verify_version::findings::VERIFIED;
 use crdt::fact::Version;
 use crdt::id::BlobHash;
 use messages::News;
@@ -58,9 +59,9 @@ impl Node {
     pub fn note_finding(&mut self, version: &Version, file: &BlobHash, is_as_stated: bool) {
         let claim = Claim::of(version, file);
         let forgotten = self.findings.note(claim, is_as_stated);
-        self.put("verified", claim.key(), vec![u8::from(is_as_stated)]);
+        self.queue(VERIFIED.put(claim.key(), &u8::from(is_as_stated)));
         if let Some(other) = forgotten {
-            self.delete("verified", other.key());
+            self.queue(VERIFIED.delete(other.key()));
         }
     }
 

@@ -4,12 +4,13 @@ use std::path::Path;
 
 use super::wanted::WantedAlbum;
 use commands_core::prelude::*;
+use node::space::{IfUnreadable, Space};
 
 /// The database's space. The key is a hash of the tree's path.
-const SPACE: &str = "export_tree";
+pub(crate) const MEMORIES: Space<[u8; 32], Memory> = Space::json("export_tree", IfUnreadable::Absent);
 
 #[derive(Default, Serialize, Deserialize)]
-pub(super) struct Memory {
+pub(crate) struct Memory {
     /// Where the tree's disk was mounted. `None` if this home has never written the tree.
     pub disk: Option<String>,
     /// By their ids.
@@ -30,10 +31,11 @@ struct WrittenAlbum {
 impl Memory {
     pub(crate) async fn load(node: &Handle, dir: &Path) -> Result<Self> {
         let key = key_of(dir);
-        let stored = node.with(move |node| node.db().get(SPACE, &key)).await?;
-        let stored = stored.ok().flatten().unwrap_or_default();
+        let Some(memory) = node.with(move |node| MEMORIES.get(node.db(), &key)).await? else {
+            return Ok(Self::default());
+        };
 
-        let memory: Self = serde_json::from_slice(&stored).unwrap_or_default();
+        let stored = serde_json::to_vec(&memory).expect("plain data has a JSON text");
         Ok(Memory { stored, ..memory })
     }
 
@@ -44,7 +46,7 @@ impl Memory {
             return Ok(());
         }
 
-        match node.keep_json(SPACE, &key_of(dir), &*self).await {
+        match node.commit(MEMORIES.put(&key_of(dir), self)).await {
             Ok(()) => self.stored = bytes,
             // People export in order to make room, and the tree itself says all that is needed to go on.
             Err(failure) if failure.code == Code::DiskFull => {
@@ -55,7 +57,7 @@ impl Memory {
         Ok(())
     }
 
-    pub(crate) fn note(&mut self, album: &WantedAlbum, is_settled: bool) {
+    pub(super) fn note(&mut self, album: &WantedAlbum, is_settled: bool) {
         let written = self.albums.entry(album.id.hex()).or_default();
         written.state = is_settled.then(|| album.state.clone());
         if is_settled {
@@ -64,7 +66,7 @@ impl Memory {
     }
 
     /// An estimate of the files that are to be written: the number of new images, and at least 1 after any change.
-    pub(crate) fn lacking_of(&self, album: &WantedAlbum) -> u64 {
+    pub(super) fn lacking_of(&self, album: &WantedAlbum) -> u64 {
         match self.albums.get(&album.id.hex()) {
             Some(written) if written.state.as_ref() == Some(&album.state) => 0,
             Some(written) => album.images.saturating_sub(written.images).max(1),

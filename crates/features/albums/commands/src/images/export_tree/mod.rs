@@ -17,7 +17,7 @@ mod album_text;
 mod folders;
 pub mod keeping;
 mod listing;
-mod memory;
+pub(crate) mod memory;
 mod one_album;
 mod owner;
 mod people;

@@ -11,6 +11,7 @@ use std::sync::Arc;
 
 use decoder::explain::ExplainedError as _;
 use node::custody::Custody;
+use node::space::{IfUnreadable, Space};
 use parking_lot::Mutex;
 use platform::deleting::{Permit, Reason as DeletingReason};
 use store::{Blobs, Db, Write};
@@ -25,11 +26,11 @@ use commands_core::outsiders::hidden_parts::HiddenParts;
 use commands_core::prelude::*;
 
 /// The database's space. A key is the hash of the album and the folder, and then the hash of the file's name.
-const SPACE: &str = "delivered";
+pub(crate) const DELIVERED: Space<Vec<u8>, Delivered> = Space::json("delivered", IfUnreadable::Absent);
 
 /// The note about a file that an export has written.
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
-struct Delivered {
+pub(crate) struct Delivered {
     /// Its path in the folder.
     name: String,
     bytes_hash: BlobHash,
@@ -144,21 +145,16 @@ impl Delivery {
     fn read_notes(&mut self, former_key_starts: impl Iterator<Item = [u8; 32]>) -> Result<()> {
         let mut moves = Vec::new();
         for key_start in std::iter::once(self.key_start).chain(former_key_starts) {
-            let rows = self.db.scan(SPACE, &key_start).map_err(node::explain_read_error)?;
-            for (key, value) in rows {
-                let Ok(note) = serde_json::from_slice::<Delivered>(&value) else { continue };
+            let rows = DELIVERED.try_scan(&self.db, &key_start).map_err(node::explain_read_error)?;
+            for (key, note) in rows {
                 let is_former = key_start != self.key_start;
                 if is_former {
-                    moves.push(Write::Delete { space: SPACE, key });
+                    moves.push(DELIVERED.delete(&key));
                 }
 
                 // The later album's note comes first, and counts.
                 if !self.earlier.contains_key(&note.name) {
-                    moves.extend(is_former.then(|| Write::Put {
-                        space: SPACE,
-                        key: self.key(&note.name),
-                        value,
-                    }));
+                    moves.extend(is_former.then(|| DELIVERED.put(&self.key(&note.name), &note)));
                     self.earlier.insert(note.name.clone(), note);
                 }
             }
@@ -257,7 +253,7 @@ impl Delivery {
             }
         }
 
-        let forget = |name: &String| Write::Delete { space: SPACE, key: self.key(name) };
+        let forget = |name: &String| DELIVERED.delete(&self.key(name));
         self.store(deletion.deleted.iter().map(forget).collect())?;
         Ok(deletion)
     }
@@ -304,8 +300,7 @@ impl Delivery {
                 continue;
             }
 
-            let value = serde_json::to_vec(&note).expect("plain data has a JSON text");
-            writes.push(Write::Put { space: SPACE, key: self.key(name), value });
+            writes.push(DELIVERED.put(&self.key(name), &note));
             replaced.extend(earlier_hash.map(|_| name));
         }
         self.store(writes)?;

@@ -6,7 +6,7 @@
 //! files, which checks them against their hash. No writer gets an image before the [`ExportPurpose`] has decided on its bytes.
 
 mod archive;
-mod delivery;
+pub(crate) mod delivery;
 mod folder;
 mod followed;
 pub mod shown;

@@ -16,7 +16,7 @@ use crdt::HeldCommand;
 use crdt::history::HeldReason;
 use crdt::id::HeaderHash;
 use crdt::revoked_work::{RevokedWork, gives_access, is_named, is_repeatable, open_commands};
-use store::Write;
+use node::space::{IfUnreadable, Marks, Space};
 
 use commands_core::changes::effects::Effect;
 use commands_core::changes::history_reader::HistoryReader;
@@ -25,7 +25,8 @@ use commands_core::common::held_work::LostInvitation;
 use commands_core::prelude::*;
 
 /// The part of this machine's database that notes what was dropped. A key is the album's id and the command's.
-const DROPPED_SPACE: &str = "held-dropped";
+pub(crate) const DROPPED: Marks<(AlbumId, HeaderHash)> =
+    Space::marks("held-dropped", IfUnreadable::Absent).per_album();
 
 /// List changes on hold because their author lacked permission
 ///
@@ -323,7 +324,7 @@ impl Held {
                     HeaderHash::from_hex(&entry.id).filter(|command| freed.contains(command))
                 {
                     entry.state = "accepted".into();
-                    node.delete(DROPPED_SPACE, &dropped_key(&id, &command));
+                    node.queue(DROPPED.delete(&(id, command)));
                 }
             }
             Ok(list)
@@ -334,11 +335,7 @@ impl Held {
     fn note_as_dropped(&self, node: &Node) -> Result<(HeldList, Durable)> {
         let album = node.album(self.album.as_deref())?;
         let (chosen, _) = self.find_commands(node, album)?;
-        let note = |command: &HeldCommand| Write::Put {
-            space: DROPPED_SPACE,
-            key: dropped_key(&album.id(), &command.id),
-            value: Vec::new(),
-        };
+        let note = |command: &HeldCommand| DROPPED.mark(&(album.id(), command.id));
         let durable = node.write_durably(chosen.iter().map(note).collect());
         let dropped = chosen.iter().map(|command| command.id).collect();
         Ok((self.build_reply(node, album, &chosen, &dropped), durable))
@@ -456,13 +453,6 @@ fn why_not_acceptable(
     Failure::new(Code::Denied, message, hint)
 }
 
-/// 32 bytes of the album's id, then 32 of the command's.
-fn dropped_key(album: &AlbumId, command: &HeaderHash) -> Vec<u8> {
-    [album.0, command.0].concat()
-}
-
 fn read_dropped(node: &Snapshot, album: &AlbumId) -> BTreeSet<HeaderHash> {
-    let notes = node.db().scan(DROPPED_SPACE, &album.0).unwrap_or_default();
-    let command = |key: Vec<u8>| Some(HeaderHash(key.get(32..)?.try_into().ok()?));
-    notes.into_iter().filter_map(|(key, _)| command(key)).collect()
+    DROPPED.scan(node.db(), album).into_iter().map(|((_, command), ())| command).collect()
 }

@@ -18,7 +18,7 @@ const JOIN_TIMEOUT_MS: u64 = 60_000;
 pub(crate) mod arriving;
 mod at_central;
 mod failures;
-mod tries;
+pub(crate) mod tries;
 
 use crate::account::page_input;
 use crdt::keys::user_id;

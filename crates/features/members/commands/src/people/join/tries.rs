@@ -7,22 +7,21 @@
 //! is then typed again.
 
 use crdt::id::Digest;
-use decoder::explain::ExplainedError as _;
 use node::invitations::exchange::AlbumOffer;
 use node::invitations::invite_words::SpokenCode;
+use node::space::{IfUnreadable, Space};
 use rand::RngCore as _;
-use store::Write;
 
 use commands_core::prelude::*;
 
 /// The part of the database with the tries.
-const TRIES_SPACE: &str = "joins";
+pub(crate) const TRIES: Space<String, JoinTry> = Space::json("joins", IfUnreadable::Remade);
 /// How long a try is kept: as long as a code can be good.
 const TRY_TTL_MS: u64 = ::central::limits::MAILBOX_TTL_MS_MAX;
 
 /// An attempt to join with one code.
 #[derive(Clone, Serialize, Deserialize)]
-pub(super) struct JoinTry {
+pub(crate) struct JoinTry {
     /// Determines the first message.
     pub seed: Digest,
     /// When the try began, in milliseconds since 1970.
@@ -46,11 +45,11 @@ impl JoinTry {
 /// Reads the try of this code, if there is a recent one. Old tries of all codes are deleted.
 fn read_try(node: &Node, code: &str) -> Option<JoinTry> {
     let mut found = None;
-    for (key, value) in node.db().scan(TRIES_SPACE, b"").unwrap_or_default() {
-        match serde_json::from_slice::<JoinTry>(&value).ok().filter(JoinTry::is_recent) {
-            Some(join_try) if key == code.as_bytes() => found = Some(join_try),
-            Some(_) => {}
-            None => node.delete(TRIES_SPACE, &key),
+    for (key, join_try) in TRIES.scan(node.db(), &()) {
+        if !join_try.is_recent() {
+            node.queue(TRIES.delete(&key));
+        } else if key == code {
+            found = Some(join_try);
         }
     }
     found
@@ -84,7 +83,7 @@ pub(super) async fn finish_try(
 
     let key = code.to_string();
     let finished = JoinTry { offer: Some(offer.clone()), has_succeeded: true, ..join_try.clone() };
-    node.with(move |node| node.put_json(TRIES_SPACE, key.as_bytes(), &finished)).await
+    node.with(move |node| node.queue(TRIES.put(&key, &finished))).await
 }
 
 /// Returns the unfinished try of this code, or begins a new one. A new one is stored before anything is sent.
@@ -103,12 +102,10 @@ pub(super) async fn resume_or_begin(node: &Handle, code: &SpokenCode) -> Result<
 }
 
 pub(super) async fn store_try(node: &Handle, code: &SpokenCode, join_try: &JoinTry) -> Result<()> {
-    node.keep_json(TRIES_SPACE, code.to_string().as_bytes(), join_try).await
+    node.commit(TRIES.put(&code.to_string(), join_try)).await
 }
 
 /// Waits until that is on disk, so that the next read sees it.
 pub(super) async fn delete_try(node: &Handle, code: &SpokenCode) -> Result<()> {
-    let write = Write::Delete { space: TRIES_SPACE, key: code.to_string().into_bytes() };
-    let db = node.with(|node| node.db().clone()).await?;
-    blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())
+    node.commit(TRIES.delete(&code.to_string())).await
 }
