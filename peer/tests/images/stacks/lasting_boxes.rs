@@ -82,6 +82,26 @@ fn a_box_counts_for_the_picture_with_and_without_its_location() {
 }
 
 #[test]
+fn a_small_jpeg_is_known_by_its_pixels_when_the_covered_file_is_gone() {
+    let world = World::new();
+    let home = album(&world);
+    write_located(&world, "kid.jpg", 32, 200);
+    write_located(&world, "other.jpg", 32, 204);
+    run_all(
+        &home,
+        &["create-album family", "add-image kid.jpg", "filter kid.jpg hide:2,2,8,8", "purge kid.jpg --yes"],
+    );
+
+    // Another program has written a comment into the file, so its length differs. That of the other picture does not.
+    let file = std::fs::read(world.path("kid.jpg")).unwrap();
+    let commented = [&file[..2], b"\xff\xfe\0\x05kid", &file[2..]].concat();
+    std::fs::write(world.path("commented.jpg"), commented).unwrap();
+
+    run_all(&home, &["create-album club", "add-image commented.jpg other.jpg"]);
+    assert_eq!(withheld_in(&home, "club"), ["commented.jpg"]);
+}
+
+#[test]
 fn a_box_outlasts_its_photo_and_its_album_until_it_is_lifted() {
     for lines in [
         &["remove-image a.bmp"][..],

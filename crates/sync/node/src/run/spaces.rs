@@ -80,6 +80,7 @@ const OF_NODE: &[&dyn AnySpace] = &[
     &crate::run::past::MEMBERS_HAVE,
     &crate::run::storage::ARRIVAL_TIMES,
     &crate::stacks::boxes::kept::KEPT_BOXES,
+    &crate::stacks::boxes::likeness::SCANS,
     &crate::storage::unlisted::ALL_LISTED,
     &crate::succession::SHELVES,
     &crate::verify::self_test::PASSED,

@@ -33,7 +33,7 @@ fn unreadable(key: &[u8]) -> Option<BoxedEdit> {
         chosen_at: 0,
         size: None,
         recipe: None,
-        files: vec![StackFile { hash: BlobHash(*photo), likeness: None, length: None, recipe: None }],
+        files: vec![StackFile { hash: BlobHash(*photo), likeness: None, recipe: None }],
     })
 }
 

@@ -6,9 +6,13 @@ use serde::{Deserialize, Serialize};
 
 use super::StackFile;
 use crate::run::Snapshot;
+use crate::space::{IfUnreadable, Space};
 
 /// The marker after which a JPEG has coded pixels. They never contain these two bytes.
 const START_OF_SCAN: [u8; 2] = [0xff, 0xda];
+
+/// The hash of the last scan of each small JPEG that a box covers.
+pub(crate) const SCANS: Space<BlobHash, [u8; 32]> = Space::plain("covered-scans", IfUnreadable::Absent);
 
 /// What the entries of one picture have in common. It is the same on every computer.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, PartialOrd, Ord, Hash, Serialize, Deserialize)]
@@ -43,16 +47,25 @@ impl Likeness {
         if !matches!(self, Likeness::SmallJpeg { .. }) {
             return false;
         }
-        let last_scan = |file: BlobHash| {
-            let mut bytes = node.handle.blobs.read(&file.0).ok()?;
-            let start = bytes.windows(2).rposition(|pair| pair == START_OF_SCAN)?;
-            Some(bytes.split_off(start))
-        };
+        let known_scan = SCANS.get(node.db(), &known.hash).or_else(|| hash_of_last_scan(node, known.hash));
 
-        match last_scan(known.hash).zip(last_scan(entry.hash)) {
-            Some((one, other)) => one != other,
-            // A file keeps its length when its location is removed, since that is overwritten.
-            None => known.length != Some(entry.size),
+        // What cannot be compared counts as the same picture.
+        known_scan.zip(hash_of_last_scan(node, entry.hash)).is_some_and(|(one, other)| one != other)
+    }
+
+    /// Remembers what tells a covered file from others, since a purge or a quit may delete the file while its box lasts.
+    pub(super) fn remember(self, node: &Snapshot, file: BlobHash) {
+        if matches!(self, Likeness::SmallJpeg { .. })
+            && !SCANS.has(node.db(), &file)
+            && let Some(scan) = hash_of_last_scan(node, file)
+        {
+            node.db().commit(vec![SCANS.put(&file, &scan)], Box::new(drop));
         }
     }
+}
+
+fn hash_of_last_scan(node: &Snapshot, file: BlobHash) -> Option<[u8; 32]> {
+    let bytes = node.handle.blobs.read(&file.0).ok()?;
+    let start = bytes.windows(2).rposition(|pair| pair == START_OF_SCAN)?;
+    Some(blake3::hash(&bytes[start..]).into())
 }

@@ -5,7 +5,7 @@
 //! `kept` then stores the boxes. A file without its location has another hash, so pictures are also known by their `Likeness`.
 
 pub mod kept;
-mod likeness;
+pub(crate) mod likeness;
 mod reading;
 
 use std::collections::{BTreeMap, HashMap};
@@ -45,8 +45,6 @@ pub struct BoxedEdit {
 pub struct StackFile {
     pub hash: BlobHash,
     likeness: Option<Likeness>,
-    /// In bytes.
-    length: Option<u64>,
     /// All steps from the edit's original. `None` if it was not made of that, as a RAW or a film.
     pub recipe: Option<String>,
 }

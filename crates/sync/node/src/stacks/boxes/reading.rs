@@ -40,7 +40,14 @@ pub(super) fn boxed_edits(node: &Snapshot, album: &Album) -> Vec<BoxedEdit> {
         let stack = [&*present, &with_removed].map(|stacks| stacks.others([photo], Reach::Whole));
         entries.describe(photo, edit, stack.concat())
     };
-    choices.into_iter().map(describe).collect()
+    let edits: Vec<BoxedEdit> = choices.into_iter().map(describe).collect();
+
+    for file in edits.iter().flat_map(|edit| &edit.files) {
+        if let Some(likeness) = file.likeness {
+            likeness.remember(node, file.hash);
+        }
+    }
+    edits
 }
 
 /// An entry, and who added it.
@@ -116,9 +123,8 @@ impl Entries<'_> {
         let describe_file = |hash: BlobHash| {
             // An album may have a version without its original.
             let (source, recipe) = self.trace(hash).unwrap_or((hash, String::new()));
-            let entry = self.image(hash);
-            let (likeness, length) = (entry.as_ref().and_then(Likeness::of), entry.map(|entry| entry.size));
-            StackFile { hash, likeness, length, recipe: (source == original).then_some(recipe) }
+            let likeness = self.image(hash).as_ref().and_then(Likeness::of);
+            StackFile { hash, likeness, recipe: (source == original).then_some(recipe) }
         };
         let files = BTreeSet::from_iter(stack.into_iter().chain([photo, original]));
 
