@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use cli::api::Command as _;
 use cli::api::{
     AddClassic, AddUser, CreateAlbum, EnterAlbum, GetImages, Images, Invite, InviteCode, Join, NameKind,
     NameList, Names, News, RateImage, Reply, Request, SelectFlags, Sort, Sync, Watch,
@@ -112,9 +113,9 @@ impl World {
         let (alice, _) = self.up("alice", &["--register"]);
         let (bob, _) = self.up("bob", &["--register"]);
         ask(&alice.control, CreateAlbum::new("trip").into());
-        ask(&alice.control, AddUser::new("bob").into());
+        ask(&alice.control, AddUser::new("bob").in_current_album().into());
         ask(&bob.control, EnterAlbum::new("trip").into());
-        let sync = Sync { timeout_ms: 20_000, ..Sync::default() };
+        let sync = Sync { timeout_ms: 20_000, ..Sync::default() }.in_current_album();
         ask(&bob.control, sync.into());
         let (tell, told) = std::sync::mpsc::channel();
         let news = socket::send(&bob.control, Watch {}.into());
@@ -152,7 +153,8 @@ impl World {
         let (carol, opened) = self.up("carol", &[]);
         row("album of 10,000 entries: start to ready", ms(opened), "1000 ms");
         let begun = Instant::now();
-        let images: Images = ask(&carol.control, GetImages::default().into()).take().unwrap();
+        let images: Images =
+            ask(&carol.control, GetImages::default().in_current_album().into()).take().unwrap();
         assert_eq!(images.images.len(), ENTRIES);
         row("its get-images over the control socket", ms(begun.elapsed()), "-");
         row("its process, resident", format!("{:.0} MB", resident_mb(carol.child.id())), "150 MB");
@@ -166,13 +168,15 @@ impl World {
         let (guest, _) = self.up("guest", &["--register"]);
         let role = "viewer".to_owned();
         let invite: InviteCode =
-            ask(&host.control, Invite { album: None, role, uses: 1 }.into()).take().unwrap();
+            ask(&host.control, Invite { role, uses: 1 }.in_current_album().into()).take().unwrap();
         let begun = Instant::now();
         ask(&guest.control, Join { code: invite.code, host: None, account: None, timeout_ms: 60_000 }.into());
         wait_for(|| {
             let select = SelectFlags { limit: Some(1), ..SelectFlags::default() };
             let list: Images =
-                ask(&guest.control, GetImages { select, ..GetImages::default() }.into()).take().unwrap();
+                ask(&guest.control, GetImages { select, ..GetImages::default() }.in_current_album().into())
+                    .take()
+                    .unwrap();
             (list.total == ENTRIES as u64).then_some(())
         });
         row("joining it by a code: typed to all entries listed", ms(begun.elapsed()), "5000 ms");
@@ -217,7 +221,7 @@ impl World {
         let (carol, _) = self.up("carol", &[]);
         let names = median(|| {
             let begin = "image-".to_owned();
-            let request = Names { album: None, kind: NameKind::Image, begin };
+            let request = Names { kind: NameKind::Image, begin }.in_current_album();
             assert!(!ask(&carol.control, request.into()).take::<NameList>().unwrap().names.is_empty());
         });
         row("completion among 10,000 names: the node's answer", ms(names), "20 ms");
@@ -233,10 +237,10 @@ impl World {
         for number in 0..500 {
             ask(
                 &erin.control,
-                Request::from(RateImage::new(
-                    format!("image-{:05}.jpg", number * 199),
-                    Some((number % 6) as u8),
-                )),
+                Request::from(
+                    RateImage::new(format!("image-{:05}.jpg", number * 199), Some((number % 6) as u8))
+                        .in_current_album(),
+                ),
             );
         }
         let page = |sort: Option<Sort>, name: Option<&str>| {
@@ -247,8 +251,12 @@ impl World {
                     limit: Some(40),
                     ..SelectFlags::default()
                 };
-                let page: Images =
-                    ask(&erin.control, GetImages { select, ..GetImages::default() }.into()).take().unwrap();
+                let page: Images = ask(
+                    &erin.control,
+                    GetImages { select, ..GetImages::default() }.in_current_album().into(),
+                )
+                .take()
+                .unwrap();
                 assert_eq!(page.images.len(), 40);
             })
         };
@@ -342,7 +350,7 @@ fn median(mut work: impl FnMut()) -> Duration {
 
 fn add(control: &Path, name: &str) {
     let hash = blake3::hash(name.as_bytes()).to_hex().to_string();
-    ask(control, AddClassic { album: None, name: name.into(), hash, size: 1000 }.into());
+    ask(control, AddClassic { name: name.into(), hash, size: 1000 }.in_current_album().into());
 }
 
 fn ask(control: &Path, request: Request) -> Reply {

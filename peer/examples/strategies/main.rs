@@ -18,6 +18,7 @@ use std::process::{Child, Command, Stdio};
 use std::sync::mpsc::{Receiver, channel};
 use std::time::{Duration, Instant};
 
+use cli::api::Command as _;
 use cli::api::{
     AddClassic, AddUser, CreateAlbum, EnterAlbum, Net, News, Reply, Request, Sync, Traffic, Watch,
 };
@@ -147,11 +148,11 @@ fn measure(binary: &Path, peers: usize, strategy: &'static str, size: usize) -> 
     let (author, others) = all.split_first().unwrap();
     author.ask(CreateAlbum::new("trip").into());
     for (other, name) in others.iter().zip(&names[1..]) {
-        author.ask(AddUser::new(name).into());
+        author.ask(AddUser::new(name).in_current_album().into());
         other.ask(EnterAlbum::new("trip").into());
     }
     for peer in &all {
-        let sync = Sync { timeout_ms: 20_000, ..Sync::default() };
+        let sync = Sync { timeout_ms: 20_000, ..Sync::default() }.in_current_album();
         peer.ask(sync.into());
     }
     let watches: Vec<Receiver<Instant>> = others.iter().map(Peer::watch).collect();
@@ -175,12 +176,9 @@ fn edits(all: &[Peer], watches: &[Receiver<Instant>], numbers: std::ops::Range<u
     let count = numbers.len();
     for number in numbers {
         let name = format!("image-{number:05}.jpg");
-        let add = AddClassic {
-            album: None,
-            hash: blake3::hash(name.as_bytes()).to_hex().to_string(),
-            name,
-            size: 1_000_000,
-        };
+        let add =
+            AddClassic { hash: blake3::hash(name.as_bytes()).to_hex().to_string(), name, size: 1_000_000 }
+                .in_current_album();
         all[0].ask(add.into());
     }
     let heard = watches.iter().map(|watch| {

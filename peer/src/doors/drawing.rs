@@ -3,6 +3,7 @@
 //! A terminal with real pixels gets the photo itself, if that is on this computer. If it cannot be decoded, as a RAW file or a
 //! damaged one, its preview is drawn instead.
 
+use cli::api::Command as _;
 use cli::api::{Code, Failure, Picture, Reply, Request, Result, ShownImage};
 use cli::control::Control;
 use cli::load_recipe;
@@ -57,7 +58,8 @@ fn with_detail(request: &Request, ui: &Ui) -> Option<Request> {
     let picture = request.get::<Picture>()?;
     let has_more_detail = picture::ask_terminal(ui) && !picture.whole;
 
-    has_more_detail.then(|| Picture { detailed: true, ..picture.clone() }.into())
+    has_more_detail
+        .then(|| Picture { detailed: true, ..picture.clone() }.in_album(request.album.clone()).into())
 }
 
 pub(crate) fn is_undecodable(failure: &Failure) -> bool {

@@ -2,6 +2,8 @@
 
 use std::time::Duration;
 
+use cli::api::Command as _;
+use cli::api::InAlbum;
 use cli::api::{AwaitChange, Cause, Code, Export, ExportReport, ExportRound, Failure, Reply};
 use cli::control::Control;
 use cli::ui::Ui;
@@ -24,7 +26,7 @@ const NODE_RETRY: Duration = Duration::from_millis(500);
 
 /// Keeps the folder current until it is stopped, or until the folder cannot be written at all.
 pub(crate) async fn run(
-    export: Export,
+    export: InAlbum<Export>,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
@@ -49,13 +51,14 @@ fn health_after(report: &ExportReport) -> JobHealth {
 }
 
 async fn follow(
-    export: Export,
+    export: InAlbum<Export>,
     job: &FolderJob<'_>,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    let (mut round, mut told) = (ExportRound { export, run: rand::random(), is_first: true }, Vec::new());
+    let first_round = ExportRound { export: export.command, run: rand::random(), is_first: true };
+    let (mut round, mut told) = (first_round.in_album(export.album), Vec::new());
     while !stop.is_cancelled() {
         let start = Instant::now();
         let reply = if round.is_first {
@@ -85,7 +88,8 @@ async fn follow(
         }
         told = troubles;
         // The album may be renamed, or another become the current one.
-        (round.export.album, round.is_first) = (Some(followed.album_id.clone()), false);
+        round.album = Some(followed.album_id.clone());
+        round.is_first = false;
         sleep(start.elapsed().min(REST_MAX)).await;
 
         let change = AwaitChange { album_id: followed.album_id, ops: followed.ops, seconds_max };

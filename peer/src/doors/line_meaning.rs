@@ -14,6 +14,8 @@ use super::repl::own_album::OwnAlbum;
 use super::script::passwords::{self, Question};
 use super::second_reading::{Place, parse_again};
 use cli::ParsedLine;
+use cli::api::Command as _;
+use cli::api::InAlbum;
 use cli::api::{AddClassic, Code, Failure, Request, Result};
 use cli::command_line;
 use cli::command_line::TypedLine;
@@ -193,12 +195,13 @@ impl LineReader<'_> {
 
     /// Reads `/addImage NAME HASH SIZE` without the parser of flags. A script may have a million of these, and that parser would take
     /// longer over one than its signature does.
-    fn plain_entry(&self, words: &[String]) -> Result<Option<AddClassic>> {
+    fn plain_entry(&self, words: &[String]) -> Result<Option<InAlbum<AddClassic>>> {
         let adds_image = matches!(&*words[0], "addImage" | "add-image" | "add");
         if self.source.is_person() || !adds_image || words.iter().any(|word| word.starts_with('-')) {
             return Ok(None);
         }
-        AddClassic::of_words(&words[1..], self.invocation.flags.album.clone())
+        let entry = AddClassic::of_words(&words[1..])?;
+        Ok(entry.map(|entry| entry.in_album(self.invocation.flags.album.clone())))
     }
 
     fn next_page(&self, ui: Ui) -> Result<LineMeaning> {

@@ -11,6 +11,7 @@
 
 use std::time::Instant;
 
+use cli::api::Command as _;
 use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
@@ -39,9 +40,11 @@ pub(crate) fn run_task(invocation: &Invocation, task: Result<DoorTask>) -> Resul
     if let Some(user) = password::new_name_of(&task, home) {
         let check = async {
             // This task makes no home, so none is left behind if the person gives up.
-            let host =
-                Host::open_for(&DoorTask::Ask(cli::api::Status::default().into()), &invocation.settings)
-                    .await?;
+            let host = Host::open_for(
+                &DoorTask::Ask(cli::api::Status::default().in_current_album().into()),
+                &invocation.settings,
+            )
+            .await?;
             name_check = host.control.get(cli::api::CheckNewName { user: user.clone() }).await.map(drop);
             host.close().await;
             Ok(())
@@ -131,14 +134,14 @@ pub(crate) fn sync_request(task: &DoorTask) -> Option<Request> {
             return Some(cli::api::SendToVaults {}.into());
         }
         DoorTask::Ask(request) | DoorTask::AddVault { request, .. } if request.changes() => {
-            request.album().map(str::to_owned)
+            request.changed_album().map(str::to_owned)
         }
-        DoorTask::Browse(sheet) => sheet.get::<ContactSheet>()?.album.clone(),
+        DoorTask::Browse(sheet) => sheet.album.clone(),
         // `None` is the current album. Joining an album makes it that.
         DoorTask::Join { .. } => None,
         _ => return None,
     };
-    let sync = Sync { album, timeout_ms: SYNC_MS, quiet: true, one_copy: false };
+    let sync = Sync { timeout_ms: SYNC_MS, quiet: true, one_copy: false }.in_album(album);
     Some(sync.into())
 }
 
@@ -201,7 +204,10 @@ mod tests {
     #[test]
     fn a_command_without_an_answer_has_failed() {
         let code = |task: &DoorTask| result_of_ended_task(task, Ok(())).map_err(|failure| failure.code);
-        assert_eq!(code(&DoorTask::Ask(cli::api::Status::default().into())), Err(Code::Unreachable));
+        assert_eq!(
+            code(&DoorTask::Ask(cli::api::Status::default().in_current_album().into())),
+            Err(Code::Unreachable)
+        );
         assert_eq!(code(&DoorTask::Watch(cli::api::Watched::Messages)), Ok(()));
     }
 }

@@ -2,6 +2,7 @@
 
 use std::path::PathBuf;
 
+use cli::api::Command as _;
 use cli::api::{BeforeLettingIn, HouseholdAction, HouseholdArguments, Reply, Result};
 use cli::control::Control;
 use cli::host::Host;
@@ -29,8 +30,11 @@ pub(crate) fn run(invocation: &Invocation, arguments: HouseholdArguments) -> Res
         let ui = invocation.ui();
         let mut interrupt = Interrupt::listen()?;
         // As for any command that only looks, a missing home is not made.
-        let host =
-            Host::open_for(&DoorTask::Ask(cli::api::Status::default().into()), &invocation.settings).await?;
+        let host = Host::open_for(
+            &DoorTask::Ask(cli::api::Status::default().in_current_album().into()),
+            &invocation.settings,
+        )
+        .await?;
 
         let reply = tokio::select! {
             reply = Box::pin(carry_out(invocation, action, &host, &ui)) => reply,
@@ -119,7 +123,7 @@ async fn remove(
 
 /// Puts the node's questions about a new member to the user. Returns whether all got a yes.
 async fn may_let_in(album: &str, control: &Control, ui: &Ui) -> Result<bool> {
-    let mut request = BeforeLettingIn { album: Some(album.to_owned()) }.into();
+    let mut request = BeforeLettingIn {}.in_album(Some(album.to_owned())).into();
 
     match Box::pin(question::ask_and_confirm(&mut request, control, ui, &CancellationToken::new())).await {
         Ok(_) => Ok(true),

@@ -8,6 +8,7 @@ use std::cell::RefCell;
 use std::io::ErrorKind;
 use std::time::Duration;
 
+use cli::api::Command as _;
 use tokio_util::sync::CancellationToken;
 
 use super::drawing;
@@ -138,7 +139,9 @@ async fn run_door_task(
                 }
             }
         }
-        DoorTask::Browse(sheet) => Box::pin(super::browse::run(sheet.take()?, control, ui, stop)).await?,
+        DoorTask::Browse(sheet) => {
+            Box::pin(super::browse::run(sheet.take_in_album()?, control, ui, stop)).await?
+        }
         DoorTask::Show { mut request, width } => {
             // Whoever reads the path from JSON may write to the file, so they get a copy.
             if let Some(picture) = request.get_mut::<Picture>() {
@@ -164,10 +167,10 @@ async fn run_door_task(
         }
         DoorTask::Watch(Watched::Messages) => super::watching::messages(control, ui).await?,
         DoorTask::SaveToOutput(save) => {
-            Box::pin(super::save_to_output::run(save.take()?, control, ui, stop)).await?
+            Box::pin(super::save_to_output::run(save.take_in_album()?, control, ui, stop)).await?
         }
         DoorTask::WatchFolder(folder) => folder::run(&folder, control, ui, stop).await?,
-        DoorTask::Follow(export) => super::follow::run(export.take()?, control, ui, stop).await?,
+        DoorTask::Follow(export) => super::follow::run(export.take_in_album()?, control, ui, stop).await?,
         DoorTask::Repeat { every, line, request, json } => {
             let ui = Ui { json: json || ui.json, ..ui.clone() };
             repeat::run(every, &line, &request, control, &ui).await?;
@@ -199,7 +202,7 @@ pub(super) async fn change_setting(
     let mut unknown_album = None;
     if let Some(((dir, album, file), control)) = change.typed_feed().zip(control) {
         let find =
-            FindWatchedAlbum { dir, album: Some(album), exclude: Vec::new(), settings_file: Some(file) };
+            FindWatchedAlbum { dir, exclude: Vec::new(), settings_file: Some(file) }.in_album(Some(album));
 
         match Box::pin(ask_and_confirm(&mut find.into(), control, ui, stop)).await {
             Err(CommandError::Failure(failure)) if failure.question.is_none() => {

@@ -5,6 +5,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use cli::api::Command as _;
 use cli::api::{Images, NameRecipes, NamedRecipes, Reply};
 use cli::control::Control;
 use serde::Serialize;
@@ -58,7 +59,7 @@ async fn name_images(json: String, control: &Control) -> Option<String> {
     });
 
     for (album, recipes) in recipes_by_album {
-        let request = NameRecipes { album: album.clone(), recipes };
+        let request = NameRecipes { recipes }.in_album(album.clone());
         let Ok(NamedRecipes { named }) = control.get(request).await else { continue };
 
         visit_recipes(&mut answer, "", None, &mut |its_album, recipe| {

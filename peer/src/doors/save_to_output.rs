@@ -3,6 +3,8 @@
 
 use std::io::{IsTerminal as _, Write as _};
 
+use cli::api::Command as _;
+use cli::api::InAlbum;
 use tokio_util::sync::CancellationToken;
 
 use super::perform::CommandError;
@@ -13,7 +15,7 @@ use cli::host::run_blocking;
 use cli::ui::Ui;
 
 pub(super) async fn run(
-    save: Save,
+    save: InAlbum<Save>,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,
@@ -34,7 +36,7 @@ pub(super) async fn run(
     platform::private::folder().create(&private_folder)?;
     let path = private_folder.join("image");
 
-    let mut request = Save { path: path.clone(), ..save }.into();
+    let mut request = Save { path: path.clone(), ..save.command }.in_album(save.album).into();
     let reply = Box::pin(ask_and_confirm(&mut request, control, ui, stop)).await?;
     ui.print_message(&reply.as_show().page(ui.err, None).notes);
 

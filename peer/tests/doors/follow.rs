@@ -4,6 +4,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::fs;
 use std::path::Path;
 
+use cli::api::Command as _;
 use cli::api::{Export, ExportReport, ExportRound, SelectFlags};
 use rand::rngs::StdRng;
 use rand::{Rng as _, SeedableRng as _};
@@ -15,7 +16,9 @@ const LEDGER: &str = ".calotype-follow";
 
 fn round(peer: &Up, dir: &Path, run: u32, is_first: bool) -> Result<ExportReport, Option<String>> {
     let export = Export { dir: dir.to_owned(), ..Export::default() };
-    peer.control().ask(ExportRound { export, run, is_first }.into()).map(|reply| reply.take().unwrap())
+    peer.control()
+        .ask(ExportRound { export, run, is_first }.in_current_album().into())
+        .map(|reply| reply.take().unwrap())
 }
 
 fn files_in(dir: &Path) -> BTreeMap<String, Vec<u8>> {
@@ -218,7 +221,10 @@ fn a_photo_that_leaves_the_selection_is_deleted_only_if_its_original_is_good() {
     // The folder is read after the round's reply, because a round that still runs has a temporary file there.
     let select = SelectFlags { min_rating: Some(4.0), ..SelectFlags::default() };
     let export = Export { dir: dir.clone(), select, ..Export::default() };
-    let reply = peers[0].control().ask(ExportRound { export, run: 2, is_first: true }.into()).unwrap();
+    let reply = peers[0]
+        .control()
+        .ask(ExportRound { export, run: 2, is_first: true }.in_current_album().into())
+        .unwrap();
     let report: ExportReport = reply.take().unwrap();
 
     let cleared = report.follow.unwrap().cleared;

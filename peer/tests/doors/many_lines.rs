@@ -75,7 +75,7 @@ fn the_log_reads_the_same_with_summaries_of_large_commands_and_without() {
     let delete_summaries = || {
         let home = store::Home::open(&world.path("alice"), crate::world::PATIENCE).unwrap();
         let (db, _) = store::Db::open(&home).unwrap();
-        let space = commands_core::changes::summaries::SUMMARIES.name();
+        let space = node::space::AnySpace::name(&commands_core::changes::summaries::SUMMARIES);
         let keys = db.scan(space, b"").unwrap().into_iter().map(|(key, _)| key);
         let deletes: Vec<_> = keys.map(|key| store::Write::Delete { space, key }).collect();
         let count = deletes.len();

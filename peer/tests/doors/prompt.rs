@@ -6,6 +6,7 @@ use std::time::Instant;
 
 use crate::world::terminal::Person;
 use crate::world::{self, PATIENCE, World, wait_for};
+use cli::api::Command as _;
 use cli::api::{Chat, Say};
 use rustix::process::Signal;
 
@@ -128,7 +129,7 @@ fn whatever_happens_the_prompt_stays() {
     bob.ask(Say::new(None, "nothing to see here").into()).unwrap();
     let of_alice = peers[0].control();
     wait_for("his words", || {
-        let chat = of_alice.ask(Chat::default().into());
+        let chat = of_alice.ask(Chat::default().in_current_album().into());
         format!("{chat:?}").contains("nothing to see here").then_some(())
     });
     alice.types("a password of tests\r");
@@ -220,7 +221,7 @@ fn a_forgotten_slash_tells_nobody() {
     alice.types("\r");
     alice.line("");
     wait_for("her words", || {
-        let chat = bob.ask(Chat::default().into());
+        let chat = bob.ask(Chat::default().in_current_album().into());
         let chat: cli::api::ChatLines = chat.unwrap().take().unwrap();
         let said: Vec<&str> = chat.lines.iter().map(|line| line.text.as_str()).collect();
         assert!(said.is_empty() || said == ["open sunset.jpg"], "{said:?}");
@@ -272,7 +273,7 @@ fn a_terminal_that_only_prints() {
     alice.until("a prompt", |screen| screen.text(screen.row).ends_with(") >"));
     bob.ask(Say::new(None, "what a view").into()).unwrap();
     wait_for("his words", || {
-        let chat = of_alice.ask(Chat::default().into());
+        let chat = of_alice.ask(Chat::default().in_current_album().into());
         format!("{chat:?}").contains("what a view").then_some(())
     });
     alice.types("/show nothing.jpg\n");

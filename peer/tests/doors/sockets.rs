@@ -9,6 +9,7 @@ use std::process::Command;
 
 use crate::world::output::Capture as _;
 use crate::world::{Home, Up, World, wait_for};
+use cli::api::Command as _;
 
 /// The folders that a home names as those of its node's sockets.
 fn folders(world: &World, name: &str) -> Vec<PathBuf> {
@@ -70,7 +71,9 @@ fn a_node_whose_sockets_were_removed_goes_on() {
 
     std::fs::create_dir(&run).unwrap();
     let usual = peers[0].control();
-    wait_for("a socket in its place", || usual.ask(cli::api::Status::default().into()).ok());
+    wait_for("a socket in its place", || {
+        usual.ask(cli::api::Status::default().in_current_album().into()).ok()
+    });
     let folders = folders(&world, "alice");
     assert!(folders.len() == 2 && folders.iter().all(|folder| folder.is_dir()));
     for node in [peers.remove(0), bob] {

@@ -1,5 +1,6 @@
 //! Members share work: real processes that help, freeze and die, and a result that is the same whoever made it.
 
+use cli::api::Command as _;
 use cli::api::{FilterMany, FilteredImages, Progress, Reply, Request, Stage, StageAct};
 use cli::control::lines::Event;
 use codec::{Media, Metadata, encode_as};
@@ -57,9 +58,8 @@ fn ask(up: &Up, request: impl Into<Request>, mut hear: impl FnMut(&Progress)) ->
     panic!("the node is gone");
 }
 
-fn together(recipe: &str) -> FilterMany {
+fn together(recipe: &str) -> cli::api::InAlbum<FilterMany> {
     FilterMany {
-        album: None,
         recipe: recipe.into(),
         select: Default::default(),
         lab: None,
@@ -67,6 +67,7 @@ fn together(recipe: &str) -> FilterMany {
         names: Vec::new(),
         wording: Default::default(),
     }
+    .in_current_album()
 }
 
 /// Bob helps and is killed, carol helps and freezes: all versions are made, each once, and they are what the recipe gives.
@@ -169,7 +170,8 @@ fn the_result_of_a_stage_is_made_together() {
     world.home("dave").ok(&["stage", "vote", "1"]);
     let look = |up: &Up| {
         serde_json::from_str::<Value>(
-            &ask(up, Stage { album: None, act: StageAct::Look, wording: Default::default() }, |_| {}).json(),
+            &ask(up, Stage { act: StageAct::Look, wording: Default::default() }.in_current_album(), |_| {})
+                .json(),
         )
         .unwrap()
     };

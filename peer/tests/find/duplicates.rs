@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use cli::api::Command as _;
 use cli::api::KeepCopies;
 use serde_json::{Value, json};
 
@@ -193,7 +194,7 @@ fn a_person_can_keep_another_copy_than_the_best() {
     }
 
     let keep = |groups: Value| {
-        let request = KeepCopies { album: None, groups: serde_json::from_value(groups).unwrap() };
+        let request = KeepCopies { groups: serde_json::from_value(groups).unwrap() }.in_current_album();
         peers[0].control().ask(request.into())
     };
     let each_for_the_other = json!([["hill.bmp", "hill-small.bmp"], ["hill-small.bmp", "hill.bmp"]]);

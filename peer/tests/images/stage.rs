@@ -3,6 +3,7 @@
 use std::path::Path;
 use std::process::{Command, Stdio};
 
+use cli::api::Command as _;
 use codec::ClipWriter as _;
 use codec::clip::{WebpWriter, frame};
 use rustix::process::Signal;
@@ -326,7 +327,7 @@ fn a_painted_clip_is_steady_and_verified() {
 fn no_browser_may_name_a_lab() {
     use cli::api::{Access, Request, Stage, StageAct};
 
-    let access = |act| Request::from(Stage { album: None, act, wording: Default::default() }).access();
+    let access = |act| Request::from(Stage { act, wording: Default::default() }.in_current_album()).access();
     let lab = || "https://lab.example.org".to_owned();
     let recipes = vec!["dream:fog".to_owned()];
     assert_eq!(access(StageAct::Propose { recipes, vote_ms: 1000, lab: Some(lab()) }), Access::Terminal);

@@ -2,6 +2,7 @@
 
 use std::time::Instant;
 
+use cli::api::Command as _;
 use cli::api::{AddUser, CreateAlbum, EnterAlbum, GetImages};
 use serde_json::{Value, json};
 
@@ -83,7 +84,7 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
     for (number, name) in albums.iter().enumerate() {
         alice.ask(CreateAlbum { name: name.clone(), members_of: None }.into()).unwrap();
         if number < 200 {
-            alice.ask(AddUser::new("bob").into()).unwrap();
+            alice.ask(AddUser::new("bob").in_current_album().into()).unwrap();
         }
     }
     let refusal = world.home("alice").run(&["create-album", "more"], "");
@@ -104,10 +105,10 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
     wait_for("a link", || (alice.status().peers + bob.status().peers == 2).then_some(()));
     for name in shared {
         let (album, hash) = (Some(name.clone()), blake3::hash(name.as_bytes()).to_hex().to_string());
-        let add = cli::api::AddClassic { album: album.clone(), name: "a".to_owned(), hash, size: 7 };
+        let add = cli::api::AddClassic { name: "a".to_owned(), hash, size: 7 }.in_album(album.clone());
         alice.ask(add.into()).unwrap();
         wait_for(name, || {
-            let list = bob.get(GetImages { album: album.clone(), ..GetImages::default() });
+            let list = bob.get(GetImages { ..GetImages::default() }.in_album(album.clone()));
             (list.images.len() == 1).then_some(())
         });
     }

@@ -10,6 +10,7 @@ use std::path::{Path, PathBuf};
 use std::process::{Child, Command, Stdio};
 use std::time::{Duration, Instant};
 
+use cli::api::Command as _;
 use cli::api::{AddClassic, GetImages, GetOrSet, NodeState, Reply, Request, Status};
 use rustix::process::Signal;
 use serde_json::Value;
@@ -83,31 +84,31 @@ impl Control {
     }
 
     /// The reply to a request that has to work.
-    pub(crate) fn get<C: cli::api::Command>(&self, command: C) -> C::Reply {
+    pub(crate) fn get<C: cli::api::Asking>(&self, command: C) -> C::Reply {
         self.ask(command.into()).unwrap().take().unwrap()
     }
 
     /// Adds an entry for bytes that nobody has. Returns when the node has acknowledged it.
     pub(crate) fn add(&self, name: &str) -> Result<(), Option<String>> {
         let add = AddClassic {
-            album: None,
             name: name.to_owned(),
             hash: blake3::hash(name.as_bytes()).to_hex().to_string(),
             size: 7,
-        };
+        }
+        .in_current_album();
         self.ask(add.into()).map(drop)
     }
 
     pub(crate) fn names(&self) -> Vec<String> {
-        self.get(GetImages::default()).images.into_iter().map(|image| image.name).collect()
+        self.get(GetImages::default().in_current_album()).images.into_iter().map(|image| image.name).collect()
     }
 
     pub(crate) fn status(&self) -> NodeState {
-        self.get(Status::default())
+        self.get(Status::default().in_current_album())
     }
 
     pub(crate) fn digest(&self) -> String {
-        self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }).digest
+        self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }.in_current_album()).digest
     }
 }
 

@@ -30,12 +30,12 @@ pub use crate::arguments::context::{Context, Layout};
 pub use crate::arguments::paths;
 pub use crate::arguments::slots::{Thing, arguments_are};
 pub use crate::command::{
-    Access, Command, Consent, DoorTask, Otherwise, PartlyDone, PasswordCommand, Question, Reply, Request,
-    Result, Show, Typed, Warnings,
+    Access, Call, Command, Consent, DoorTask, InAlbum, OfAlbum, OfHome, Otherwise, PartlyDone,
+    PasswordCommand, Question, Reply, Request, Result, Show, Typed, Warnings,
 };
 pub use crate::command::{
-    AlbumInHints, TypedFile, asks_as_typed, asks_in_album, changes_album, completes_names_in,
-    deletes_by_names_in, needs_one_album, reply_forms, selects_by,
+    AlbumInHints, TypedFile, asks_as_typed, changes_album, completes_names_in, deletes_by_names_in,
+    needs_one_album, reply_forms, selects_by,
 };
 pub use crate::edits::{
     CommandId, PlannedWrite, album_here, edit_failure, stored_command, wait_until_stored,

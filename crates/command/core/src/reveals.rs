@@ -7,15 +7,15 @@ use serde::{Deserialize, Serialize};
 
 use crate::command::Result;
 
-/// `R` is the request.
+/// `R` is the command. The functions get it with the album of its request.
 pub enum Reveals<R> {
     Nothing,
     /// It can show what a crop or a `hide` has left out of a photo. The function finds the photos of which it would
     /// (`outsiders/uncovering.rs`).
-    CutParts(fn(&R, &Snapshot) -> Result<Vec<UncoveredPhoto>>),
+    CutParts(fn(&R, Option<&str>, &Snapshot) -> Result<Vec<UncoveredPhoto>>),
     /// It lets others see an album, and so also what phones send there later. The function says which album, or `None` if these
     /// arguments share nothing new (`phones/feeders.rs`). Members also see what only other albums hide of its photos.
-    Album(fn(&R) -> Option<SharedAlbum>),
+    Album(fn(&R, Option<String>) -> Option<SharedAlbum>),
     /// It carries out another request, which declares that itself.
     AsInnerRequest,
 }
@@ -89,10 +89,12 @@ pub enum Revealed<'a> {
 type FindUncovered<'a> = Box<dyn FnOnce(&Snapshot) -> Result<Vec<UncoveredPhoto>> + 'a>;
 
 impl<R> Reveals<R> {
-    pub(crate) fn by(self, request: &R) -> Revealed<'_> {
+    pub(crate) fn by(self, request: &R, album: Option<String>) -> Revealed<'_> {
         match self {
-            Reveals::CutParts(find) => Revealed::CutParts(Box::new(move |node| find(request, node))),
-            Reveals::Album(which) => which(request).map_or(Revealed::Nothing, Revealed::Album),
+            Reveals::CutParts(find) => {
+                Revealed::CutParts(Box::new(move |node| find(request, album.as_deref(), node)))
+            }
+            Reveals::Album(which) => which(request, album).map_or(Revealed::Nothing, Revealed::Album),
             Reveals::Nothing | Reveals::AsInnerRequest => Revealed::Nothing,
         }
     }

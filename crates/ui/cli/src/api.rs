@@ -16,8 +16,8 @@ pub use albums_commands::albums::entering::EnteredAlbum;
 pub use albums_commands::notes::writing::NotedImages;
 pub use commands_core::changes::notes::{NamedNote, Notes};
 pub use commands_core::command::{
-    Access, Agreed, Command, Consent, Otherwise, PartlyDone, Question, Reply, ReplyType, Request, Result,
-    SentRequest, Show, WatchedFolder, unanswered,
+    Access, Agreed, Asking, Call, Command, Consent, InAlbum, OfAlbum, OfHome, Otherwise, PartlyDone,
+    Question, Reply, ReplyType, Request, Result, SentRequest, Show, WatchedFolder, unanswered,
 };
 pub use commands_core::printing::done::DoneMessage;
 pub use commands_core::printing::json_line::SCHEMA;

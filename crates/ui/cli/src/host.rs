@@ -6,6 +6,7 @@
 
 use std::time::{Duration, Instant};
 
+use crate::api::Command as _;
 use tokio_util::task::AbortOnDropHandle;
 use vault_sync::HasVaults as _;
 
@@ -285,7 +286,7 @@ pub async fn refuse_other_version(control: &Control) -> Result<()> {
     /// A node that hangs must not hold up `service status`.
     const ANSWER_WAIT: Duration = Duration::from_secs(3);
 
-    match tokio::time::timeout(ANSWER_WAIT, control.get(Prompt::default())).await {
+    match tokio::time::timeout(ANSWER_WAIT, control.get(Prompt::default().in_current_album())).await {
         Ok(Err(failure)) if failure.cause() == Some(&messages::Cause::OtherVersion) => Err(failure),
         _ => Ok(()),
     }
@@ -373,7 +374,8 @@ pub fn warn_other_central(running: &RunningNode, settings: &Settings) {
 async fn warn_unused_central_flag(control: &Control, settings: &Settings) {
     let named = settings.central.value.as_deref().unwrap_or(node::account::EMBEDDED);
     if matches!(settings.central.origin, Origin::Flag(_))
-        && let Ok(PromptFacts { central_name: Some(used), .. }) = control.get(Prompt::default()).await
+        && let Ok(PromptFacts { central_name: Some(used), .. }) =
+            control.get(Prompt::default().in_current_album()).await
         && used != named
     {
         let line = format!(

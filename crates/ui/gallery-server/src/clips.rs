@@ -14,6 +14,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use axum::body::{Body, Bytes};
+use cli::api::Command as _;
 use codec::clip::GifWriter;
 use codec::{ClipError, ClipWriter};
 use deflicker::SteadyFrames;
@@ -59,7 +60,8 @@ impl Clips {
         let permit = self.permits.clone().try_acquire_owned().ok()?;
         let has_recipe = steps.is_some();
         // The node (the running peer) says where the image's file is.
-        let request = PictureOf { album: Some(album.to_owned()), hash: hash.to_owned(), whole: true, steps };
+        let request =
+            PictureOf { hash: hash.to_owned(), whole: true, steps }.in_album(Some(album.to_owned()));
         let shown: ShownImage = node.ask(request).await.ok()?;
         // The clip itself is not here, only its preview, which is a still picture.
         if shown.image.preview {

@@ -4,6 +4,8 @@
 use std::sync::Arc;
 use std::time::Duration;
 
+use cli::api::Command as _;
+use cli::api::InAlbum;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::entrances::{Records, Server};
@@ -98,9 +100,9 @@ pub async fn print_link(wish: LinkWish, control: &Control, ui: &Ui) -> Result<st
     Ok(show_link(&link, &wish, album, ui))
 }
 
-fn album_request(wish: &LinkWish) -> GetMetadata {
+fn album_request(wish: &LinkWish) -> InAlbum<GetMetadata> {
     let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
-    GetMetadata { album: wish.album.clone(), select: no_images, at: None }
+    GetMetadata { select: no_images, at: None }.in_album(wish.album.clone())
 }
 
 /// Makes the link. Also returns the album's name, which is empty if none was named and none is entered.

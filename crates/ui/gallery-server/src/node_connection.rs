@@ -5,6 +5,7 @@
 
 use std::sync::Arc;
 
+use cli::api::Asking;
 use tokio::sync::{Mutex, Notify, RwLock};
 use tokio_util::sync::CancellationToken;
 
@@ -72,7 +73,7 @@ impl NodeConnection {
     /// Sends a request that the node answers at once. If the node has ended, the request goes to its successor.
     ///
     /// Fails with the node's failure, or like [`Host::open`] if there is no node.
-    pub(crate) async fn ask<C: Command>(&self, command: C) -> Result<C::Reply> {
+    pub(crate) async fn ask<C: Asking>(&self, command: C) -> Result<C::Reply> {
         self.ask_any(command.into()).await?.take()
     }
 
@@ -90,7 +91,7 @@ impl NodeConnection {
     /// If the node was ending and had not begun the request, it goes to the next node.
     ///
     /// Fails like [`NodeConnection::ask`].
-    pub(crate) async fn ask_with_progress<C: Command>(
+    pub(crate) async fn ask_with_progress<C: Asking>(
         &self,
         command: C,
         stop: &CancellationToken,

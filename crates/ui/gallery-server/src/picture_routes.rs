@@ -19,6 +19,7 @@ use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
+use cli::api::Command as _;
 use serde::Deserialize;
 
 use super::in_album::InAlbum;
@@ -96,7 +97,7 @@ pub(crate) async fn send_stage_rows(
     InAlbum(album): InAlbum,
     Path((hash, first)): Path<(String, u32)>,
 ) -> Outcome {
-    let strip = gallery.node.ask(StageRows { album: Some(album), hash, first }).await?;
+    let strip = gallery.node.ask(StageRows { hash, first }.in_album(Some(album))).await?;
     let no_picture = || Failure::new(Code::Internal, "the rows are no picture", "please report this");
     Ok(response("image/jpeg", Body::from(strip.bytes().ok_or_else(no_picture)?)))
 }

@@ -7,6 +7,7 @@
 use std::convert::Infallible;
 
 use axum::body::{Body, Bytes};
+use cli::api::Asking;
 use futures_util::{StreamExt as _, stream};
 use tokio::sync::mpsc;
 use tokio_util::sync::CancellationToken;
@@ -45,7 +46,7 @@ impl Reporter {
     }
 
     /// Asks the node. If the browser goes away, the node stops as it does after Ctrl-C, and what is done by then stays.
-    pub(crate) async fn ask<C: Command>(&self, node: &NodeConnection, command: C) -> Result<C::Reply> {
+    pub(crate) async fn ask<C: Asking>(&self, node: &NodeConnection, command: C) -> Result<C::Reply> {
         let stop = CancellationToken::new();
         let work = node.ask_with_progress(command, &stop, |progress| self.report(progress));
         tokio::pin!(work);

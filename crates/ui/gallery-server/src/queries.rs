@@ -6,6 +6,7 @@
 use axum::Extension;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query, State};
+use cli::api::Command as _;
 use serde::{Deserialize, Serialize};
 
 use super::GalleryState;
@@ -66,7 +67,7 @@ pub(crate) async fn list_images(
         ..SelectFlags::default()
     };
     let album = Some(album);
-    json_response(gallery.node.ask(GetImages { album, select, ..GetImages::default() }).await)
+    json_response(gallery.node.ask(GetImages { select, ..GetImages::default() }.in_album(album)).await)
 }
 
 pub(crate) async fn show_image(
@@ -75,12 +76,12 @@ pub(crate) async fn show_image(
     Path(hash): Path<String>,
 ) -> Answer {
     let album = Some(album);
-    json_response(gallery.node.ask(Details { album, hash, guest: None }).await)
+    json_response(gallery.node.ask(Details { hash, guest: None }.in_album(album)).await)
 }
 
 pub(crate) async fn list_members(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
     let album = Some(album);
-    json_response(gallery.node.ask(Members { album }).await)
+    json_response(gallery.node.ask(Members {}.in_album(album)).await)
 }
 
 pub(crate) async fn list_successions(State(gallery): GalleryState) -> Answer {
@@ -147,7 +148,7 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
     let successions = gallery.node.ask(Successions {}).await;
     let followed = successions.ok().and_then(|mut known| known.followed.remove(&album));
 
-    let standing = gallery.node.ask(Standing { album: Some(album) }).await?;
+    let standing = gallery.node.ask(Standing {}.in_album(Some(album))).await?;
     let word = &gallery.guard.word;
     let (guests_get, visitors_get) = (GUESTS_GET.to_vec(), VISITORS_GET.to_vec());
     let answer = StandingAnswer { standing, word, followed, guests_get, visitors_get };
@@ -157,7 +158,7 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
 /// The state of the album's stage, where members vote on filters for a picture, and this machine's time. The deadlines of votes
 /// are in this machine's time, which may differ from a phone's clock.
 pub(crate) async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Outcome {
-    let look = Stage { album: Some(album), act: StageAct::Look, wording: Wording::Typed };
+    let look = Stage { act: StageAct::Look, wording: Wording::Typed }.in_album(Some(album));
     let stage = gallery.node.ask(look).await?;
     let mut keys = keys_for_browser(&Reply::new(stage), Detail::Full)?;
 
@@ -183,7 +184,7 @@ pub(crate) async fn list_trash(
         return refuse_query("offset is a number");
     };
     let trash =
-        Trash { album: Some(album), limit: Some(PAGE_IMAGES_DEFAULT), offset, counts_earlier_edits: false };
+        Trash { limit: Some(PAGE_IMAGES_DEFAULT), offset, counts_earlier_edits: false }.in_album(Some(album));
     detailed_response(gallery.node.ask(trash).await, Detail::Full)
 }
 

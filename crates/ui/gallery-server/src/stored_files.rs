@@ -5,6 +5,7 @@ use std::fs::File;
 use std::ops::Range;
 
 use axum::body::Bytes;
+use cli::api::Command as _;
 use codec::FilmChanges;
 use metadata::NameMask;
 
@@ -27,7 +28,7 @@ pub(crate) async fn find_with_boxes(node: &NodeConnection, album: &str, hash: &s
 
 async fn find_one(node: &NodeConnection, album: &str, hash: &str, keeps_boxes: bool) -> Result<StoredFile> {
     let hashes = vec![hash.to_owned()];
-    let request = FindFiles { album: Some(album.to_owned()), hashes, like: Vec::new(), keeps_boxes };
+    let request = FindFiles { hashes, like: Vec::new(), keeps_boxes }.in_album(Some(album.to_owned()));
     let StoredFiles { mut files } = node.ask(request).await?;
     files.pop().ok_or_else(not_in_album)
 }
@@ -91,7 +92,7 @@ impl<'a> RangeReader<'a> {
         let (offset, len) = (self.range.start, self.range.end - self.range.start);
         for _ in 0..READ_TRIES {
             let request =
-                ReadRange { album: Some(self.album.to_owned()), hash: self.hash.to_owned(), offset, len };
+                ReadRange { hash: self.hash.to_owned(), offset, len }.in_album(Some(self.album.to_owned()));
             let checked: CheckedRange = self.node.ask(request).await?;
             let read = move || {
                 let mut bytes = vec![0; checked.len as usize];

@@ -3,6 +3,7 @@
 
 use std::path::Path;
 
+use cli::api::Command as _;
 use cli::api::{
     AddUser, AlbumEntry, Code, EnterAlbum, Failure, GetMetadata, Metadata, PassOnVaults, Register, Request,
     Result, SelectFlags, SetName,
@@ -82,11 +83,11 @@ async fn find_albums(first: &Control, labels: &[String]) -> Result<Vec<AlbumEntr
     for label in labels {
         let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
         let album: Metadata =
-            first.get(GetMetadata { album: Some(label.clone()), select: no_images, at: None }).await?;
+            first.get(GetMetadata { select: no_images, at: None }.in_album(Some(label.clone()))).await?;
         ids.push(album.album_id);
     }
 
-    let mut albums = first.get(cli::api::List::default()).await?.albums;
+    let mut albums = first.get(cli::api::List::default().in_current_album()).await?.albums;
     albums.retain(|album| ids.contains(&album.album_id));
     if let Some(album) = albums.iter().find(|album| !matches!(album.role.as_str(), "owner" | "curator")) {
         let message = format!("you are {} of {}, and cannot let people in", album.role, album.name);
@@ -117,7 +118,7 @@ async fn prepare(
     }
 
     for album in albums {
-        let grant = AddUser { album: Some(album.album_id.clone()), ..AddUser::new(&name) };
+        let grant = AddUser::new(&name).in_album(Some(album.album_id.clone()));
         first.ask_at_once(Request::from(grant).agreed_to()).await?;
         own.ask_at_once(EnterAlbum::new(&album.album_id).into()).await?;
     }

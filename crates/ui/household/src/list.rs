@@ -3,6 +3,7 @@
 use std::collections::HashMap;
 use std::path::{Path, PathBuf};
 
+use cli::api::Command as _;
 use cli::api::{ConnectionList, Connections, HouseholdList, HouseholdPerson, LibraryHealth, Result};
 use cli::control::Control;
 use cli::host::run_blocking;
@@ -19,7 +20,7 @@ pub async fn list(settings: &Settings, first: &Control, is_running: bool) -> Res
     let homes = people_of(&household)?;
 
     let mut owner = HouseholdPerson {
-        name: first.get(cli::api::Prompt::default()).await?.user.unwrap_or_default(),
+        name: first.get(cli::api::Prompt::default().in_current_album()).await?.user.unwrap_or_default(),
         home: household.first_home().display().to_string(),
         is_first: true,
         running: is_running,

@@ -15,6 +15,7 @@ use std::io::{self, ErrorKind};
 use std::path::{Path, PathBuf};
 use std::time::{Duration, Instant};
 
+use cli::api::Command as _;
 use cli::api::{
     Backup, Browsers, ClearHome, Code, Connections, Failure, GetMetadata, HomeContents, Progress,
     Publications, RecoveryWords, RemovedPerson, Result, SelectFlags, SetAsideFolder, Sync, TakeOverHome,
@@ -65,19 +66,15 @@ impl Removal {
             Failure::new(failure.code, message, hint)
         })?;
 
-        let albums = node.control.get(cli::api::List::default()).await?.albums;
+        let albums = node.control.get(cli::api::List::default().in_current_album()).await?.albums;
         for album in albums.into_iter().filter(|album| album.here) {
             // In a private album, the wait for another member's copy would only run out.
             let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
-            let about = GetMetadata { album: Some(album.album_id.clone()), select: no_images, at: None };
+            let about = GetMetadata { select: no_images, at: None }.in_album(Some(album.album_id.clone()));
             let is_private = node.control.get(about).await.is_ok_and(|about| about.members.len() == 1);
 
-            let sync = Sync {
-                album: Some(album.album_id),
-                timeout_ms: SYNC_MS,
-                one_copy: !is_private,
-                quiet: false,
-            };
+            let sync = Sync { timeout_ms: SYNC_MS, one_copy: !is_private, quiet: false }
+                .in_album(Some(album.album_id));
             // It fails if nobody is online. What does not get out is set aside.
             let _ = node.control.ask_at_once(sync.into()).await;
         }
@@ -141,13 +138,8 @@ impl Removal {
     }
 
     async fn end_links(&self, progress: &mut impl FnMut(&Progress)) -> Result<()> {
-        let end = Publications {
-            album: None,
-            update: false,
-            resend: None,
-            end: Some("all".to_owned()),
-            forget: false,
-        };
+        let end = Publications { update: false, resend: None, end: Some("all".to_owned()), forget: false }
+            .in_current_album();
 
         self.node.control.ask(end.into(), progress).await.map(drop).map_err(|failure| {
             let message = format!("a link of {} cannot be ended, so the home is kept: {}", self.name(), failure.message);

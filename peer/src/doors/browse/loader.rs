@@ -6,6 +6,7 @@ use std::ops::ControlFlow;
 use std::sync::Arc;
 
 use browse::{CloseUpPicture, CloseUpRequest, NoPicture, PictureWish, Pictures, Source};
+use cli::api::Command as _;
 use cli::api::{Code, Failure, PictureFile, PictureOf, Result, ShownImage};
 use cli::host::run_blocking;
 use cli::ui::picture::{decode_with_metadata, turned_pixels};
@@ -245,7 +246,7 @@ impl Tools {
     }
 
     async fn locate(&self, hash: &str, whole: bool) -> Result<PictureFile> {
-        let request = PictureOf { album: self.album.label(), hash: hash.to_owned(), whole, steps: None };
+        let request = PictureOf { hash: hash.to_owned(), whole, steps: None }.in_album(self.album.label());
         let shown: ShownImage = self.album.control.get(request).await?;
         Ok(shown.image)
     }

@@ -21,6 +21,7 @@ use browse::{
     Action, Browser, CloseUpPicture, CloseUpRequest, Control as TerminalControl, Detail, Outcome, Page,
     PictureWish, Pictures, Screen,
 };
+use cli::api::InAlbum;
 use cli::api::{Code, ContactSheet, Failure, News, Notice, Result, SheetPage};
 use cli::control::{Control, NewsStream};
 use cli::ui::{Ui, notice};
@@ -66,7 +67,7 @@ enum Event {
 
 /// Shows the images that `sheet` chooses, until the person leaves.
 pub(crate) async fn run(
-    sheet: ContactSheet,
+    sheet: InAlbum<ContactSheet>,
     control: &Control,
     ui: &Ui,
     stop: &CancellationToken,

@@ -5,6 +5,8 @@ use std::time::Duration;
 
 use browse::{Action, Detail, Kind, Outcome, Page, PageRequest, Photo, Scope, Stars, Target};
 use cli::api;
+use cli::api::Command as _;
+use cli::api::InAlbum;
 use cli::api::{
     Code, ContactSheet, Failure, Filter, FilteredImage, History, ImageChoice, ImageEntry, Info, Locate, Log,
     MyStanding, NotedImages, RateImage, RemoveImage, Reply, Request, Result, SavedFile, Say, SelectFlags,
@@ -28,14 +30,14 @@ const VIEWER_WAIT: Duration = Duration::from_secs(1);
 pub(crate) struct BrowsedAlbum {
     pub control: Control,
     /// The images that the command has chosen. After the first page its field `album` is the album's id.
-    pub sheet: ContactSheet,
+    pub sheet: InAlbum<ContactSheet>,
     /// The ids of the commands that were given here, the newest last. A plain undo would take back whatever the user did last,
     /// also an import in another window.
     changes: Arc<Mutex<Vec<String>>>,
 }
 
 impl BrowsedAlbum {
-    pub(crate) fn new(control: Control, sheet: ContactSheet) -> Self {
+    pub(crate) fn new(control: Control, sheet: InAlbum<ContactSheet>) -> Self {
         BrowsedAlbum { control, sheet, changes: Arc::default() }
     }
 
@@ -48,14 +50,14 @@ impl BrowsedAlbum {
             around: request.around.clone(),
             position: request.position,
             reach: request.reach,
-            ..self.sheet.clone()
+            ..self.sheet.command.clone()
         };
         match &request.scope {
             Scope::All => {}
             Scope::Search(words) => sheet.words = Some(words.clone()),
             Scope::Stack(photo) => sheet.stack_of = Some(photo.hash.clone()),
         }
-        sheet.into()
+        sheet.in_album(self.label()).into()
     }
 
     pub(crate) async fn read_page(&self, request: &PageRequest) -> Result<Page> {
@@ -73,7 +75,7 @@ impl BrowsedAlbum {
     /// The lines of `/info`.
     pub(crate) async fn read_details(&self, target: &Target) -> Vec<Detail> {
         let request =
-            |mut names: Vec<String>| Request::from(Info { album: self.label(), name: names.remove(0) });
+            |mut names: Vec<String>| Request::from(Info { name: names.remove(0) }.in_album(self.label()));
         match self.ask_about(std::slice::from_ref(target), &request).await {
             Ok(reply) => {
                 let reply = with_image_names_in_reply(reply, &self.control).await;
@@ -114,9 +116,9 @@ impl BrowsedAlbum {
     }
 
     async fn newest_own_command(&self) -> Result<Option<String>> {
-        let standing: MyStanding = self.control.get(Standing { album: self.label() }).await?;
+        let standing: MyStanding = self.control.get(Standing {}.in_album(self.label())).await?;
         let log =
-            Log { album: self.label(), limit: Some(1), by: standing.user, brief: true, ..Log::default() };
+            Log { limit: Some(1), by: standing.user, brief: true, ..Log::default() }.in_album(self.label());
         let history: History = self.control.get(log).await?;
         Ok(history.entries.into_iter().next().map(|entry| entry.id))
     }
@@ -155,19 +157,24 @@ impl BrowsedAlbum {
 
         match action {
             Action::Rate(_, stars) => {
-                RateImage { album, which: ImageChoice::from_names(names), stars: api::Stars(Some(*stars)) }
+                RateImage { which: ImageChoice::from_names(names), stars: api::Stars(Some(*stars)) }
+                    .in_album(album)
                     .into()
             }
-            Action::Remove(_) => RemoveImage { album, which: which(names) }.into(),
+            Action::Remove(_) => RemoveImage { which: which(names) }.in_album(album).into(),
             Action::Turn(_, quarters) => {
-                Turn { album, which: which(names), quarters: *quarters, in_sight: Default::default() }.into()
+                Turn { which: which(names), quarters: *quarters, in_sight: Default::default() }
+                    .in_album(album)
+                    .into()
             }
             Action::Filter(_, recipe) => {
-                Filter { album, name: names.remove(0), recipe: recipe.clone(), ..Filter::default() }.into()
+                Filter { name: names.remove(0), recipe: recipe.clone(), ..Filter::default() }
+                    .in_album(album)
+                    .into()
             }
-            Action::Open(_) => Locate { album, name: names.remove(0), original: false }.into(),
+            Action::Open(_) => Locate { name: names.remove(0), original: false }.in_album(album).into(),
             Action::Say(text) => Say::new(album, text.clone()).into(),
-            Action::Undo => Undo { album, command: self.last_change() }.into(),
+            Action::Undo => Undo { command: self.last_change() }.in_album(album).into(),
         }
     }
 

@@ -16,6 +16,7 @@ use super::process::wait_until;
 use super::report::Report;
 use super::steps::compare_current_album;
 use super::world::World;
+use cli::api::Command as _;
 use cli::api::{Code, Failure, LastCopiesConsent, RemoveUser, Result};
 use terminal::human::short_id;
 
@@ -51,7 +52,7 @@ pub(crate) async fn cheat(world: &mut World, report: &mut Report) -> Result<()> 
         "meanwhile alice's raft.jpg reached bob and carol",
     );
     let removal = RemoveUser { last_copies: LastCopiesConsent::GoOn, ..RemoveUser::new("mallory") };
-    world.cast.peer("alice")?.ask(removal).await?;
+    world.cast.peer("alice")?.ask(removal.in_current_album()).await?;
     mallory.shut_down().await;
     report.action("alice removed her");
     world.wait_for_agreement().await?;

@@ -7,6 +7,7 @@ use super::peer::Peer;
 use super::process::io_failure;
 use super::settling::{PeerState, read_states};
 use super::world::list;
+use cli::api::Command as _;
 use cli::api::{Code, Export, Failure, GetImages, ImageEntry, Replica, Result};
 use terminal::human;
 
@@ -89,7 +90,7 @@ async fn compare_copies(
 
 /// What a peer shows of the images, as far as it must be the same on all peers.
 async fn shown_images(peer: &Peer, album_id: &str) -> Result<Vec<impl PartialEq + use<>>> {
-    let request = GetImages { album: Some(album_id.to_owned()), ..GetImages::default() };
+    let request = GetImages { ..GetImages::default() }.in_album(Some(album_id.to_owned()));
     let images = peer.get(request).await?.images;
 
     let shared_parts = |image: ImageEntry| {
@@ -109,7 +110,7 @@ async fn check_files(cast: &Cast, peer: &Peer, album_id: &str, copy: &Replica) -
 
     // An export fails in part if the album has an entry without a file. The hashes below say whether that matters.
     let export =
-        Export { album: Some(album_id.to_owned()), dir: folder.path().to_owned(), ..Export::default() };
+        Export { dir: folder.path().to_owned(), ..Export::default() }.in_album(Some(album_id.to_owned()));
     let export_failure = peer.ask(export).await.err();
 
     // Files are found by their hash, because two images with one name are exported under different ones.

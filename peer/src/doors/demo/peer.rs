@@ -5,6 +5,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use cli::api::Command as _;
 use serde::de::IgnoredAny;
 use tokio::process::Command;
 
@@ -162,17 +163,17 @@ impl Peer {
     }
 
     /// Like [`Peer::ask`], for a request whose reply has a known type.
-    pub(crate) async fn get<C: cli::api::Command>(&self, request: C) -> Result<C::Reply> {
+    pub(crate) async fn get<C: cli::api::Asking>(&self, request: C) -> Result<C::Reply> {
         self.ask(request).await?.take()
     }
 
     /// The inner state of the album (an OR-set, a kind of CRDT), with its digest: a hash that is equal on peers that agree.
     pub(crate) async fn or_set(&self) -> Result<OrSet> {
-        self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }).await
+        self.get(GetOrSet { limit: Some(0), ..GetOrSet::default() }.in_current_album()).await
     }
 
     pub(crate) async fn images(&self) -> Result<Vec<ImageEntry>> {
-        Ok(self.get(GetImages::default()).await?.images)
+        Ok(self.get(GetImages::default().in_current_album()).await?.images)
     }
 
     pub(crate) async fn image(&self, name: &str) -> Result<Option<ImageEntry>> {
@@ -180,7 +181,7 @@ impl Peer {
     }
 
     pub(crate) async fn status(&self) -> Result<NodeState> {
-        self.get(cli::api::Status::default()).await
+        self.get(cli::api::Status::default().in_current_album()).await
     }
 
     pub(crate) async fn replicas(&self) -> Result<Replicas> {
@@ -189,7 +190,11 @@ impl Peer {
 
     /// Adds files to the album. Files that cannot be added are left out; it fails only if none can be added.
     pub(crate) async fn add_all(&self, paths: Vec<PathBuf>) -> Result<AddedImages> {
-        match self.control.ask_at_once(AddImage { paths, ..AddImage::default() }.into()).await {
+        match self
+            .control
+            .ask_at_once(AddImage { paths, ..AddImage::default() }.in_current_album().into())
+            .await
+        {
             Err(failure) => match failure.reply::<AddedImages>() {
                 Some(images) if !images.added.is_empty() => Ok(images),
                 _ => Err(failure),
@@ -200,7 +205,8 @@ impl Peer {
 
     pub(crate) async fn add(&self, path: &Path, name: &str) -> Result<ImageEntry> {
         let (paths, name) = (vec![path.to_owned()], Some(name.to_owned()));
-        let images: AddedImages = self.ask(AddImage { paths, name, ..AddImage::default() }).await?.take()?;
+        let images: AddedImages =
+            self.ask(AddImage { paths, name, ..AddImage::default() }.in_current_album()).await?.take()?;
         let not_added = || Failure::new(Code::Internal, format!("{} did not add the file", self.name), "");
         images.added.into_iter().next().ok_or_else(not_added)
     }

@@ -9,6 +9,7 @@ use super::story::files::StoryFiles;
 use super::story::format::Action;
 use super::story::player::Player;
 use super::world::World;
+use cli::api::Command as _;
 use cli::api::{AddUser, Code, CreateAlbum, EnterAlbum, Failure, PromptFacts, Result};
 use cli::ui::bytes;
 
@@ -40,7 +41,7 @@ pub(crate) async fn share_album(world: &mut World, report: &mut Report) -> Resul
     report.action(format!("alice made the album {ALBUM} and added {} images, {size}", added.len()));
 
     for peer in [bob, carol] {
-        alice.ask(AddUser::new(peer.name.clone())).await?;
+        alice.ask(AddUser::new(peer.name.clone()).in_current_album()).await?;
         peer.ask(EnterAlbum::new(ALBUM)).await?;
     }
     report.action("alice added bob and carol as members; both entered");
@@ -91,7 +92,8 @@ pub(crate) async fn kill_central(world: &mut World, report: &mut Report) -> Resu
 
 /// Compares all copies of the album that alice is in.
 pub(crate) async fn compare_current_album(world: &World, report: &mut Report) -> Result<()> {
-    let facts: PromptFacts = world.cast.peer("alice")?.get(cli::api::Prompt::default()).await?;
+    let facts: PromptFacts =
+        world.cast.peer("alice")?.get(cli::api::Prompt::default().in_current_album()).await?;
     for sentence in compare_albums(&world.cast, |album| facts.album.as_deref() == Some(album)).await? {
         report.check_passed(sentence);
     }

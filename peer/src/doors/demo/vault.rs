@@ -1,5 +1,6 @@
 //! The step of `calotype demo` in which alice and bob are never on together, and meet only in a vault.
 
+use cli::api::Command as _;
 use cli::api::{AddVault, Result, Sync};
 use remote::Place;
 use remote::{Address, Credentials, Options, Store};
@@ -61,6 +62,8 @@ pub(crate) async fn meet_in_vault(world: &mut World, report: &mut Report) -> Res
 
 async fn use_vault(peer: &Peer, address: &Address) -> Result<()> {
     let place = Place { address: address.clone(), credentials: Credentials::default(), is_chosen: true };
-    peer.ask(AddVault::new(place, Some("usb".into()))).await?;
-    peer.ask(Sync { album: None, timeout_ms: SYNC_TIMEOUT_MS, one_copy: false, quiet: false }).await.map(drop)
+    peer.ask(AddVault::new(place, Some("usb".into())).in_current_album()).await?;
+    peer.ask(Sync { timeout_ms: SYNC_TIMEOUT_MS, one_copy: false, quiet: false }.in_current_album())
+        .await
+        .map(drop)
 }

@@ -13,6 +13,7 @@ use super::pictures::Seed;
 use super::process::wait_until;
 use super::report::Report;
 use super::world::World;
+use cli::api::Command as _;
 use cli::api::{AddUser, News, Result, Stage, StageAct, StageState};
 
 /// The member who votes twice.
@@ -33,7 +34,7 @@ pub(crate) async fn vote_on_style(world: &mut World, report: &mut Report) -> Res
     let all = world.all()?;
     let [alice, bob, _] = all;
     let newcomer = Newcomer::register(&world.central_dir(), MALLORY).await?;
-    alice.ask(AddUser::new(MALLORY.to_owned())).await?;
+    alice.ask(AddUser::new(MALLORY.to_owned()).in_current_album()).await?;
     let mallory = newcomer.enter_album(world.dir(), all.len()).await?;
     report.action("alice added mallory, whose program is not calotype: now there are four peers");
 
@@ -109,7 +110,7 @@ async fn kill_coordinator(world: &mut World, report: &mut Report, coordinator: &
 }
 
 async fn act(peer: &Peer, act: StageAct) -> Result<StageState> {
-    peer.get(Stage { album: None, act, wording: Default::default() }).await
+    peer.get(Stage { act, wording: Default::default() }.in_current_album()).await
 }
 
 async fn stage_state(peer: &Peer) -> Result<StageState> {

@@ -14,6 +14,7 @@ mod waiting;
 use std::path::PathBuf;
 use std::time::{Duration, Instant};
 
+use cli::api::Command as _;
 use tokio_util::sync::CancellationToken;
 
 use self::not_added::NotAddedFiles;
@@ -44,7 +45,7 @@ pub(crate) async fn run(
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
     let WatchedFolder { album, dir, exclude, .. } = folder.clone();
-    let mut request = FindWatchedAlbum { dir, album, exclude, settings_file: None }.into();
+    let mut request = FindWatchedAlbum { dir, exclude, settings_file: None }.in_album(album).into();
     let album: WatchedAlbum =
         super::question::ask_and_confirm(&mut request, control, ui, stop).await?.take()?;
     let (folder, job) = bind(folder.clone(), &album, control, ui);

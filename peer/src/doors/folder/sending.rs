@@ -5,6 +5,7 @@ use std::collections::BTreeMap;
 use std::path::PathBuf;
 use std::time::Instant;
 
+use cli::api::Command as _;
 use cli::api::{
     AddedImages, Appeared, Code, Failure, FileVerdict, JudgeWatchedFiles, PartlyDone as _, WatchedFolder,
     is_fault_of_file,
@@ -114,7 +115,7 @@ impl Sender<'_> {
     }
 
     async fn ask_for_verdicts(&self, paths: &[PathBuf]) -> Result<Vec<FileVerdict>, Failure> {
-        let request = JudgeWatchedFiles { album: self.folder.album.clone(), paths: paths.to_vec() };
+        let request = JudgeWatchedFiles { paths: paths.to_vec() }.in_album(self.folder.album.clone());
         Ok(self.control.get(request).await?.verdicts)
     }
 
@@ -127,7 +128,7 @@ impl Sender<'_> {
     ) -> Result<Option<Failure>, CommandError> {
         let WatchedFolder { album, dir, strip_gps, .. } = self.folder.clone();
         let appeared =
-            Appeared { album, folder: dir.display().to_string(), paths: paths.to_vec(), strip_gps };
+            Appeared { folder: dir.display().to_string(), paths: paths.to_vec(), strip_gps }.in_album(album);
 
         let failure = match ask_with_progress(appeared.into(), self.control, self.ui, self.stop).await {
             Ok(reply) => {

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 use std::time::Duration;
 
+use cli::api::Command as _;
 use parking_lot::Mutex;
 
 use super::super::Invocation;
@@ -63,7 +64,7 @@ impl CompletionSource {
     pub(crate) fn names(&self, kind: NameKind, album: Option<String>, begin: String) -> Vec<String> {
         let control = self.control.lock().clone();
         let album = album.or_else(|| self.album.lock().clone());
-        let request = Names { album, kind, begin };
+        let request = Names { kind, begin }.in_album(album);
         let answer = async { tokio::time::timeout(ANSWER_TIMEOUT, control.get(request)).await };
         match self.runtime.block_on(answer) {
             Ok(Ok(list)) => list.names,

@@ -12,6 +12,7 @@
 use std::ops::ControlFlow;
 use std::time::{Duration, Instant};
 
+use cli::api::Command as _;
 use platform::signals::{Signal, Signals};
 use platform::tty::SavedModes;
 use tokio::time::Interval;
@@ -290,7 +291,7 @@ impl<'a> Prompt<'a> {
         self.user_and_album.as_ref()?;
         let album = self.album.label();
         let control = &self.host.control;
-        let reply = control.ask_at_once(Seen { album }.into());
+        let reply = control.ask_at_once(Seen {}.in_album(album).into());
         tokio::time::timeout(CHECK_TIMEOUT, reply).await.ok()?.ok()
     }
 

@@ -4,6 +4,7 @@
 //! it opens, and from then on changes its album only by a command that is typed there. Each of its requests names the album by
 //! its id, so that a half-typed line goes where the prompt says.
 
+use cli::api::Command as _;
 use cli::api::{EnterAlbum, Join, Link, Prompt, PromptFacts, Recover};
 use cli::control::Control;
 use cli::{DoorTask, GlobalFlags};
@@ -38,7 +39,7 @@ impl OwnAlbum {
 
     /// Asks the node for the state that the prompt shows, and settles on the album that it names. `None` if it does not answer.
     pub(crate) async fn read_facts(&mut self, control: &Control) -> Option<PromptFacts> {
-        let facts = control.get(Prompt { album: self.label() }).await.ok()?;
+        let facts = control.get(Prompt {}.in_album(self.label())).await.ok()?;
 
         let album = facts.album_id.clone().unwrap_or_else(|| NO_ALBUM.to_owned());
         self.label = facts.user.is_some().then_some(album);
@@ -67,7 +68,8 @@ impl OwnAlbum {
         match task {
             // The page opens differently for an album that was named, so ours is named only if it is not the current one.
             DoorTask::Gallery(mut wish) if wish.album.as_ref() == Some(own_label) => {
-                let facts: PromptFacts = control.get(Prompt::default()).await.unwrap_or_default();
+                let facts: PromptFacts =
+                    control.get(Prompt::default().in_current_album()).await.unwrap_or_default();
                 if own_label == NO_ALBUM || facts.album_id == wish.album {
                     wish.album = None;
                 }

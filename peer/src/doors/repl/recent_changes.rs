@@ -4,6 +4,7 @@
 //! prompt remembers the commands that its lines have written. It learns their ids by asking the node before and after each change.
 
 use cli::DoorTask;
+use cli::api::Command as _;
 use cli::api::{CreateAlbum, EnterAlbum, Join, LastChange, Logout, Say, Undo, UndoTarget};
 use cli::control::Control;
 
@@ -17,7 +18,7 @@ impl RecentChanges {
     pub(crate) fn take_undo_elsewhere(&mut self, own_album_id: Option<&str>) -> Option<(DoorTask, String)> {
         let change = self.0.pop_if(|change| Some(change.album_id.as_str()) != own_album_id)?;
 
-        let undo = Undo { album: Some(change.album_id), command: change.command };
+        let undo = Undo { command: change.command }.in_album(Some(change.album_id));
         Some((DoorTask::Ask(undo.into()), change.label))
     }
 
@@ -33,7 +34,7 @@ impl RecentChanges {
         match task {
             _ if task.asks::<Say>() || task.asks::<EnterAlbum>() => None,
             DoorTask::Ask(request) | DoorTask::AddVault { request, .. } if request.changes() => {
-                last_change(request.album(), control).await
+                last_change(request.changed_album(), control).await
             }
             _ => None,
         }
@@ -65,5 +66,5 @@ impl RecentChanges {
 
 /// `None` if there is no such album.
 async fn last_change(album: Option<&str>, control: &Control) -> Option<UndoTarget> {
-    control.get(LastChange { album: album.map(str::to_owned) }).await.ok()
+    control.get(LastChange {}.in_album(album.map(str::to_owned))).await.ok()
 }

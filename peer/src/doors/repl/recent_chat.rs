@@ -4,11 +4,12 @@
 //! out by mistake would lose the rating or the import before it instead.
 
 use cli::DoorTask;
+use cli::api::InAlbum;
 use cli::api::{Chat, OwnLines, Say};
 
 /// The chat lines that this prompt has sent since its last other change, the newest last.
 #[derive(Default)]
-pub(crate) struct RecentChat(Vec<Say>);
+pub(crate) struct RecentChat(Vec<InAlbum<Say>>);
 
 impl RecentChat {
     /// The task that removes the newest line. If `/undo` has named an album, the line must be in that one.
@@ -19,14 +20,14 @@ impl RecentChat {
             .filter(|said| named_album.is_none() || said.album.as_deref() == named_album)?
             .clone();
 
-        let lines = OwnLines::Exactly { text: said.text, at: None };
+        let lines = OwnLines::Exactly { text: said.command.text, at: None };
         Some(DoorTask::Ask(Chat::removing(said.album, lines).into()))
     }
 
     /// Notes a task that has run, wholly or in part.
     pub(crate) fn note(&mut self, task: &DoorTask) {
-        if let Some(say) = task.request::<Say>() {
-            return self.0.push(say.clone());
+        if let Some(say) = task.request_in_album::<Say>() {
+            return self.0.push(say);
         }
 
         match task {

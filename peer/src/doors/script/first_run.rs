@@ -10,6 +10,7 @@ use std::time::{Duration, Instant};
 use crate::doors::oneshot::SYNC_MS;
 use crate::doors::perform::CommandError;
 use cli::DoorTask;
+use cli::api::Command as _;
 use cli::api::{AddUser, Cause, Code, EnterAlbum, Members, Result, Sync, SyncReport};
 use cli::control::Control;
 use cli::ui::{Ui, clean};
@@ -42,7 +43,7 @@ pub(crate) fn tell_of_wait(awaited: &str, ui: &Ui) {
 
 /// Waits until each member of the current album has been online, and the album has come to rest.
 pub(crate) async fn wait_for_members(control: &Control, ui: &Ui) -> Result<()> {
-    let read_members = || control.get(Members { album: None });
+    let read_members = || control.get(Members {}.in_current_album());
     if read_members().await?.members.len() < 2 {
         return Ok(());
     }
@@ -59,7 +60,7 @@ pub(crate) async fn wait_for_members(control: &Control, ui: &Ui) -> Result<()> {
         met.extend(members.iter().filter(|member| member.online).map(|member| member.user_id.clone()));
         let has_met_all = members.iter().all(|member| met.contains(&member.user_id));
 
-        let sync = Sync { album: None, timeout_ms: SYNC_MS, quiet: true, one_copy: false };
+        let sync = Sync { timeout_ms: SYNC_MS, quiet: true, one_copy: false }.in_current_album();
         let report: SyncReport = control.ask_at_once(sync.into()).await?.take()?;
         if !has_met_all || !report.synced || report.digest != digest {
             quiet_since = Instant::now();

@@ -4,6 +4,8 @@
 //! a sync of the disk. The output is the same as if the lines had gone alone: one answer for each, up to
 //! the first that fails.
 
+use cli::api::Command as _;
+use cli::api::InAlbum;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Script;
@@ -34,19 +36,19 @@ impl Script<'_> {
     ///
     /// A group is sent only when the one before has succeeded. While the node works on it, the answers to the one before are
     /// printed, and the next is read.
-    pub(super) async fn run_groups(&mut self, first: AddClassic, ui: &Ui) -> u8 {
+    pub(super) async fn run_groups(&mut self, first: InAlbum<AddClassic>, ui: &Ui) -> u8 {
         // `may_group_entries` has checked that there is a node.
         let Script { host: Some(host), lines, invocation, interrupt, line_number, .. } = self else {
             return 0;
         };
-        let album = first.album.clone();
+        let InAlbum { album, command: first } = first;
         let mut next_entry = || lines.next_as(|line| entry_for_group(invocation, line, album.as_deref(), ui));
         let mut group: Vec<_> =
             [first].into_iter().chain(std::iter::from_fn(&mut next_entry)).take(GROUP_MAX).collect();
         let mut answers = Vec::new();
         while !group.is_empty() {
             let (control, request) =
-                (host.control.clone(), AddClassics { album: album.clone(), entries: group.clone() });
+                (host.control.clone(), AddClassics { entries: group.clone() }.in_album(album.clone()));
             let reply =
                 AbortOnDropHandle::new(platform::tasks::spawn(async move { control.get(request).await }));
             print(answers, ui);
@@ -62,7 +64,7 @@ impl Script<'_> {
                 // The node belongs to another process, and has done nothing: it is just ending.
                 Err(failure) if control::was_ending(&failure) => {
                     group.extend(next_group);
-                    return self.run_one_by_one(group, ui).await;
+                    return self.run_one_by_one(group, album, ui).await;
                 }
                 // One entry failed. The failure has the reply for those before it.
                 Err(failure) => {
@@ -87,11 +89,17 @@ impl Script<'_> {
 
     /// Adds the entries of the current line and the next ones, each by a request of its own. Returns the exit code of the last
     /// line done.
-    async fn run_one_by_one(&mut self, entries: Vec<AddClassic>, ui: &Ui) -> u8 {
+    async fn run_one_by_one(&mut self, entries: Vec<AddClassic>, album: Option<String>, ui: &Ui) -> u8 {
         let first_line = self.line_number;
         for (index, entry) in entries.into_iter().enumerate() {
             self.line_number = first_line + index;
-            let code = self.run_with_node(DoorTask::Ask(entry.into()), &ParsedLine::default(), ui).await;
+            let code = self
+                .run_with_node(
+                    DoorTask::Ask(entry.in_album(album.clone()).into()),
+                    &ParsedLine::default(),
+                    ui,
+                )
+                .await;
             if code != 0 {
                 return code;
             }
@@ -116,8 +124,8 @@ fn entry_for_group(invocation: &Invocation, line: &str, album: Option<&str>, ui:
     invocation.scope.set_album(scope.album);
 
     let LineMeaning::Task(task, line_ui, _) = meaning.ok()? else { return None };
-    let entry = task.request::<AddClassic>()?.clone();
-    (line_ui.json == ui.json && entry.album.as_deref() == album).then_some(entry)
+    let entry = task.request_in_album::<AddClassic>()?;
+    (line_ui.json == ui.json && entry.album.as_deref() == album).then_some(entry.command)
 }
 
 fn print(answers: Vec<AddedImages>, ui: &Ui) {

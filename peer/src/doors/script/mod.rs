@@ -209,8 +209,8 @@ impl<'a> Script<'a> {
                     Err(failure) => report_failure(ui, &failure),
                 }
             }
-            task => match task.request::<AddClassic>() {
-                Some(entry) if self.may_group_entries() => self.run_groups(entry.clone(), ui).await,
+            task => match task.request_in_album::<AddClassic>() {
+                Some(entry) if self.may_group_entries() => self.run_groups(entry, ui).await,
                 _ => self.run_with_node(task, parsed_line, ui).await,
             },
         }

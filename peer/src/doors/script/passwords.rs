@@ -10,6 +10,7 @@
 use std::path::Path;
 use std::time::Duration;
 
+use cli::api::Command as _;
 use household::FirstPassword;
 
 use super::Script;
@@ -278,7 +279,7 @@ impl Script<'_> {
         let register = Register { user: user.to_owned(), password: Secret::default() };
         let control = self.connect_for(&DoorTask::Ask(register.into())).await?;
 
-        let facts: PromptFacts = control.get(cli::api::Prompt::default()).await?;
+        let facts: PromptFacts = control.get(cli::api::Prompt::default().in_current_album()).await?;
         Ok(facts.central_name.as_deref() == Some(node::account::EMBEDDED))
     }
 

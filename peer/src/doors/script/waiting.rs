@@ -4,6 +4,7 @@
 use std::ops::ControlFlow;
 use std::time::Duration;
 
+use cli::api::Command as _;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Script;
@@ -94,7 +95,8 @@ async fn print_news(control: Control, ui: Ui) {
     let mut news = LastingNews::new(stream);
 
     while let Some(mut notices) = collect_notices(&mut news).await {
-        let facts: PromptFacts = control.get(cli::api::Prompt::default()).await.unwrap_or_default();
+        let facts: PromptFacts =
+            control.get(cli::api::Prompt::default().in_current_album()).await.unwrap_or_default();
         notices.retain(|notice| !is_own_action(notice, facts.user.as_deref()));
 
         let notices = with_image_names(notices, &control).await;

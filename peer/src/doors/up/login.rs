@@ -5,6 +5,7 @@
 use std::io::IsTerminal as _;
 
 use crate::doors::{Invocation, password};
+use cli::api::Command as _;
 use cli::api::{Code, Failure, NewAccount, PartlyDone as _, Reply, Request, Result};
 use cli::control::Control;
 use cli::ui::{Ui, clean};
@@ -14,7 +15,7 @@ use cli::{DoorTask, PasswordCommand, PasswordSource};
 /// Logs in or registers the named user. If the running peer has that user already, it needs neither password nor server.
 pub(crate) async fn log_in(invocation: &Invocation, flags: &Up, control: &Control, ui: &Ui) -> Result<()> {
     let Some(user) = flags.user.clone() else { return Ok(()) };
-    if control.get(cli::api::Prompt::default()).await?.user.as_ref() == Some(&user) {
+    if control.get(cli::api::Prompt::default().in_current_album()).await?.user.as_ref() == Some(&user) {
         return Ok(());
     }
     let source = invocation.context(&invocation.flags).password_source("calotype up --user", &user)?;

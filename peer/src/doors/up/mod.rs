@@ -10,6 +10,7 @@ mod watching;
 use std::path::Path;
 use std::time::Duration;
 
+use cli::api::Command as _;
 use platform::disk::{self, Readers, Synced};
 use serde::Serialize;
 
@@ -96,7 +97,7 @@ async fn run_node(
     platform::tasks::spawn(server.run());
     cli::keep_export_folder(running.handle(), &invocation.settings);
     // What the prompt would show has the names of the user and the album.
-    let facts: PromptFacts = control.get(cli::api::Prompt::default()).await?;
+    let facts: PromptFacts = control.get(cli::api::Prompt::default().in_current_album()).await?;
     let ready = Ready {
         control: running.control_socket(),
         peer_address: running.peer_address().await.map(|address| address.to_string()).unwrap_or_default(),

@@ -98,7 +98,7 @@ impl<'a> Context<'a> {
         };
 
         // A list in JSON names every entry.
-        if is_json && let Some((_, select)) = request.selection() {
+        if is_json && let Some(select) = request.selection() {
             select.twins = false;
         }
 

@@ -11,7 +11,7 @@ use std::time::Duration;
 
 use platform::disk::Destination;
 
-use super::{Command, Reply, Request};
+use super::{Command, InAlbum, Reply, Request};
 use crate::arguments::context::{OwnerProof, PasswordSource, RecoveryWordsSource};
 use crate::settings::SettingChange;
 
@@ -173,6 +173,14 @@ impl DoorTask {
     pub fn request<C: Command>(&self) -> Option<&C> {
         match self {
             DoorTask::Ask(request) => request.get(),
+            _ => None,
+        }
+    }
+
+    /// As `request`, with the request's album.
+    pub fn request_in_album<C: Command>(&self) -> Option<InAlbum<C>> {
+        match self {
+            DoorTask::Ask(request) => Some(request.get::<C>()?.clone().in_album(request.album.clone())),
             _ => None,
         }
     }

@@ -13,6 +13,7 @@
 
 mod access;
 pub mod asking;
+mod call;
 mod door_task;
 mod question;
 mod reply;
@@ -25,20 +26,19 @@ use std::path::PathBuf;
 
 use crate::page::PageRule;
 use messages::{Failure, Secret};
-use node::ProgressSender;
-use node::loading::OneAlbum;
-use node::run::Handle;
+use node::loading::AlbumUse;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 
 pub use self::access::Access;
+pub use self::call::{Asking, Call, InAlbum, OfAlbum, OfHome, Scope};
 pub use self::door_task::*;
 pub use self::question::{Consent, Otherwise, Question, unanswered};
 pub use self::reply::reply_forms;
 pub use self::reply::{Form, PartlyDone, Reply, ReplyType, Show};
 pub use self::request::{Agreed, Request, SentRequest};
+pub use self::table::asks_as_typed;
 pub use self::table::{AlbumInHints, Entry, FeatureEntry, Group, RequestEntry, Typed, TypedEntry, Words};
-pub use self::table::{asks_as_typed, asks_in_album};
 pub use self::warnings::{AudienceChange, Onlooker, StillShown, Warnings, WrongExtension};
 use crate::arguments::context::Layout;
 use crate::reveals::{GivenOriginals, Reveals};
@@ -51,14 +51,14 @@ pub type Result<T, E = Failure> = std::result::Result<T, E>;
 
 /// A new entry or file whose name was typed. The reply warns if its file extension is misleading (`registry/typed_extension.rs`).
 pub enum TypedFile {
-    Entry { album: Option<String>, name: String },
+    Entry(String),
     Path(PathBuf),
 }
 
 impl TypedFile {
     /// `None` if no name was typed.
-    pub fn entry(album: &Option<String>, name: Option<&String>) -> Option<Self> {
-        Some(TypedFile::Entry { album: album.clone(), name: name?.clone() })
+    pub fn entry(name: Option<&String>) -> Option<Self> {
+        name.cloned().map(TypedFile::Entry)
     }
 }
 
@@ -76,6 +76,9 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
     /// The ways in which the gallery's page may give it. By default no page can.
     const FROM_PAGE: &[PageRule] = &[];
 
+    /// [`OfAlbum`] if it acts in the album that `--album`, the prompt or the page names, and else [`OfHome`].
+    type Scope: Scope;
+
     /// A struct that implements [`Show`]. A command with several forms of reply gets an enum from `reply_forms!`.
     type Reply: ReplyType;
 
@@ -88,12 +91,12 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
     /// account, or that store a setting before there is one. `missing_home.rs` explains why the others must not.
     const MAY_MAKE_HOME: bool = false;
 
-    /// The album that is enough for this request, so that a node which is started for it need not load the others
+    /// What the request does with its album, if that album is enough. A node which is started for it then need not load the others
     /// (`node::loading`). By default the whole home is loaded. `needs_one_album!` writes this method.
     ///
     /// One album is enough if the command reads no other album, and nothing of the trash's files, purges or vaults. Such a command
     /// also needs a line in `peer/tests/doors/one_album.rs`, which compares its answers from both kinds of node.
-    fn one_album(&self) -> Option<OneAlbum> {
+    fn album_use(&self) -> Option<AlbumUse> {
         None
     }
 
@@ -108,7 +111,7 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
         None
     }
 
-    /// Whether the album that `album` returns may have been typed as an argument, as in `/deleteAlbum old`. The commands that the
+    /// Whether the request's album may have been typed as an argument, as in `/deleteAlbum old`. The commands that the
     /// reply offers then have to name it.
     const TAKES_ALBUM_AS_ARGUMENT: bool = false;
 
@@ -136,18 +139,18 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
 
     /// Whether the command changes an album, or enters one. A process that runs a node for this command alone then waits
     /// a moment before it ends the node, so that members who are online and this machine have the same album and images.
-    /// `changes_album!` writes this method and `album`.
+    /// `changes_album!` writes this method.
     fn changes(&self) -> bool {
         false
     }
 
-    /// The album that a changing command names; `None`: the current one.
-    fn album(&self) -> Option<&str> {
+    /// The album that the command changes or enters, if one of its arguments names that.
+    fn album_in_arguments(&self) -> Option<&str> {
         None
     }
 
-    /// The album in which the request selects images, and the flags by which it does. `selects_by!` writes this method.
-    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
+    /// The flags by which the request selects images. `selects_by!` writes this method.
+    fn selection(&mut self) -> Option<&mut SelectFlags> {
         None
     }
 
@@ -157,7 +160,7 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
     }
 
     /// The node asks first if they have places despite `strip_gps`, or parts that another album covers.
-    fn given_originals(&self) -> Option<GivenOriginals> {
+    fn given_originals(&self, _album: Option<String>) -> Option<GivenOriginals> {
         None
     }
 
@@ -187,39 +190,36 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
     /// Carries the command out. Only the node's loop may touch the node's state. So this method gives it closures, with
     /// `Handle::with`: one for each time that it reads or edits something. Slow work happens between them. Dropping the
     /// future cancels the command before its next closure.
-    ///
-    /// `progress_sender` is closed when the user stops the command (Ctrl-C). Long work looks at that, ends early, and
-    /// replies with what is done by then.
-    fn run(
-        self,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> impl Future<Output = Result<Self::Reply>> + Send;
+    fn run(self, call: Call<'_>) -> impl Future<Output = Result<Self::Reply>> + Send;
+
+    /// Says in which album the command is to act. `None` is the current one.
+    fn in_album(self, album: Option<String>) -> InAlbum<Self> {
+        InAlbum { album, command: self }
+    }
+
+    fn in_current_album(self) -> InAlbum<Self> {
+        self.in_album(None)
+    }
 }
 
-/// Says in an `impl Command` that the request always changes the album that its field `album` names.
+/// Says in an `impl Command` that the request always changes its album.
 #[macro_export]
 macro_rules! changes_album {
     () => {
         fn changes(&self) -> bool {
             true
         }
-
-        fn album(&self) -> Option<&str> {
-            self.album.as_deref()
-        }
     };
 }
 pub use changes_album;
 
-/// Says in an `impl Command` that the album in the field `album` is enough, and what the command does with it: `ReadsFacts`,
+/// Says in an `impl Command` that the request's album is enough, and what the command does with it: `ReadsFacts`,
 /// `ReadsFiles` or `Edits`.
 #[macro_export]
 macro_rules! needs_one_album {
     ($usage:ident) => {
-        fn one_album(&self) -> Option<::node::loading::OneAlbum> {
-            let usage = ::node::loading::AlbumUse::$usage;
-            Some(::node::loading::OneAlbum { label: self.album.clone(), usage })
+        fn album_use(&self) -> Option<::node::loading::AlbumUse> {
+            Some(::node::loading::AlbumUse::$usage)
         }
     };
 }
@@ -234,7 +234,7 @@ macro_rules! completes_names_in {
             use $crate::selection::short_names::{NameField, TypedNames};
 
             let names = NameField::names(&mut self.$($field).+);
-            Some(TypedNames::new(&self.album, names)$(.among($crate::selection::short_names::Among::$among))?)
+            Some(TypedNames::new(names)$(.among($crate::selection::short_names::Among::$among))?)
         }
     };
 }
@@ -247,7 +247,7 @@ macro_rules! deletes_by_names_in {
         fn typed_names(&mut self) -> Option<$crate::selection::short_names::TypedNames<'_>> {
             use $crate::selection::short_names::{NameField, TypedNames};
 
-            Some(TypedNames::new(&self.album, NameField::names(&mut self.$($field).+)).for_deletion())
+            Some(TypedNames::new(NameField::names(&mut self.$($field).+)).for_deletion())
         }
     };
 }
@@ -265,8 +265,8 @@ macro_rules! selects_by {
         }
     };
     ($($field:ident).+) => {
-        fn selection(&mut self) -> Option<(Option<&str>, &mut $crate::selection::select::SelectFlags)> {
-            Some((self.album.as_deref(), &mut self.$($field).+))
+        fn selection(&mut self) -> Option<&mut $crate::selection::select::SelectFlags> {
+            Some(&mut self.$($field).+)
         }
     };
 }

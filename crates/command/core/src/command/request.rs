@@ -7,23 +7,28 @@ use std::pin::Pin;
 
 use messages::{Code, Failure, Secret};
 use node::ProgressSender;
-use node::loading::OneAlbum;
+use node::loading::{AlbumUse, OneAlbum};
 use node::run::Handle;
 use serde::{Deserialize, Serialize};
 
-use super::{Access, Command, Consent, Form, Reply, ReplyType, Result, TypedFile};
+use super::{
+    Access, Call, Command, Consent, Form, InAlbum, OfAlbum, OfHome, Reply, ReplyType, Result, Scope as _,
+    TypedFile,
+};
 use crate::arguments::context::Layout;
 use crate::reveals::{GivenOriginals, Revealed, SharedAlbum};
 use crate::selection::all_albums::ForPhotos;
 use crate::selection::select::SelectFlags;
 use crate::selection::short_names::TypedNames;
 
-/// One request to the node. `.into()` makes it of any [`Command`], and it has the methods of `AnyCommand`.
+/// One request to the node. `.into()` makes it of a [`Command`] or an [`InAlbum`], and it has the methods of `AnyCommand`.
 ///
-/// Paths in a request are absolute. `album: None` means the current album, which the user entered last.
+/// Paths in a request are absolute.
 #[derive(Debug)]
 pub struct Request {
     command: Box<dyn AnyCommand>,
+    /// `None` means the current album, which the user entered last.
+    pub album: Option<String>,
     pub agreed: Agreed,
 }
 
@@ -46,18 +51,31 @@ pub struct Agreed {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SentRequest {
     pub command: String,
+    pub album: Option<String>,
     /// The text of a JSON object, which may contain a password.
     pub fields: Secret,
     pub agreed: Agreed,
 }
 
-impl<C: Command> From<C> for Request {
+impl<C: Command<Scope = OfHome>> From<C> for Request {
     fn from(command: C) -> Self {
-        Request { command: Box::new(command), agreed: Agreed::default() }
+        Request::new(command, None)
+    }
+}
+
+impl<C: Command<Scope = OfAlbum>> From<InAlbum<C>> for Request {
+    fn from(InAlbum { album, command }: InAlbum<C>) -> Self {
+        Request::new(command, album)
     }
 }
 
 impl Request {
+    /// For code that handles commands of any scope. One that is about no album does not get it.
+    pub fn new<C: Command>(command: C, album: Option<String>) -> Self {
+        let album = album.filter(|_| C::Scope::HAS_ALBUM);
+        Request { command: Box::new(command), album, agreed: Agreed::default() }
+    }
+
     pub fn is<C: Command>(&self) -> bool {
         self.get::<C>().is_some()
     }
@@ -76,9 +94,33 @@ impl Request {
         self.get().cloned().ok_or_else(other)
     }
 
+    /// As `take`, with the request's album.
+    pub fn take_in_album<C: Command>(self) -> Result<InAlbum<C>> {
+        let album = self.album.clone();
+        Ok(self.take::<C>()?.in_album(album))
+    }
+
     pub fn get_mut<C: Command>(&mut self) -> Option<&mut C> {
         let command: &mut dyn Any = &mut *self.command;
         command.downcast_mut()
+    }
+
+    /// The album that a changing request changes; `None`: the current one.
+    pub fn changed_album(&self) -> Option<&str> {
+        self.album_in_arguments().or(self.album.as_deref())
+    }
+
+    pub fn revealed(&self) -> Revealed<'_> {
+        self.command.revealed_in(self.album.clone())
+    }
+
+    pub fn given_originals(&self) -> Option<GivenOriginals> {
+        self.command.originals_given_in(self.album.clone())
+    }
+
+    /// The request for the next part of a list, if the reply has only a part of it.
+    pub fn next_page(&self, reply: &Reply) -> Option<Request> {
+        self.command.next_page_in(self.album.clone(), reply)
     }
 
     /// The album to which the request would admit members. The inner `None` is the current album.
@@ -109,19 +151,24 @@ impl Request {
             Failure::new(Code::Usage, message, "use names that are plain text")
         })?;
 
-        Ok(SentRequest { command: self.name().to_owned(), fields, agreed: self.agreed.clone() })
+        Ok(SentRequest {
+            command: self.name().to_owned(),
+            album: self.album.clone(),
+            fields,
+            agreed: self.agreed.clone(),
+        })
     }
 
     /// The album that is enough for this request, so that a node which is started for it need not load the others.
     pub fn only_album(&self) -> Option<OneAlbum> {
-        let album = self.one_album()?;
+        let album = OneAlbum { label: self.album.clone(), usage: self.album_use()? };
 
         // `--copies` counts vaults too, and `--place` and `--match` bring the index up to date.
         let mut request = self.clone();
         let needs_more = |select: &SelectFlags| {
             select.copies.is_some() || select.place.is_some() || select.matching.is_some()
         };
-        if request.selection().is_some_and(|(_, select)| needs_more(select)) {
+        if request.selection().is_some_and(|select| needs_more(select)) {
             return None;
         }
         Some(album)
@@ -129,7 +176,7 @@ impl Request {
 
     /// Runs only the command itself. The registry does the steps that come before and after every command.
     pub fn run<'a>(self, node: &'a Handle, progress_sender: &'a ProgressSender) -> RunningCommand<'a> {
-        self.command.run(node, progress_sender)
+        self.command.run(Call { node, album: self.album, progress: progress_sender })
     }
 }
 
@@ -149,7 +196,11 @@ impl DerefMut for Request {
 
 impl Clone for Request {
     fn clone(&self) -> Self {
-        Request { command: self.command.clone_boxed(), agreed: self.agreed.clone() }
+        Request {
+            command: self.command.clone_boxed(),
+            album: self.album.clone(),
+            agreed: self.agreed.clone(),
+        }
     }
 }
 
@@ -167,9 +218,9 @@ pub(crate) type RunningCommand<'a> = Pin<Box<dyn Future<Output = Result<Reply>> 
 pub trait AnyCommand: Any + Debug + Send + Sync {
     fn name(&self) -> &'static str;
     fn access(&self) -> Access;
-    fn revealed(&self) -> Revealed<'_>;
+    fn revealed_in(&self, album: Option<String>) -> Revealed<'_>;
     fn may_make_home(&self) -> bool;
-    fn one_album(&self) -> Option<OneAlbum>;
+    fn album_use(&self) -> Option<AlbumUse>;
     fn typed_names(&mut self) -> Option<TypedNames<'_>>;
     fn typed_file(&self) -> Option<TypedFile>;
     fn takes_album_as_argument(&self) -> bool;
@@ -179,19 +230,19 @@ pub trait AnyCommand: Any + Debug + Send + Sync {
     fn pauses_background_work(&self) -> bool;
     fn only_looks(&self) -> bool;
     fn changes(&self) -> bool;
-    fn album(&self) -> Option<&str>;
-    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)>;
+    fn album_in_arguments(&self) -> Option<&str>;
+    fn selection(&mut self) -> Option<&mut SelectFlags>;
     fn for_photos(&self) -> Option<ForPhotos>;
-    fn given_originals(&self) -> Option<GivenOriginals>;
+    fn originals_given_in(&self, album: Option<String>) -> Option<GivenOriginals>;
     fn bears_mistyped_selection(&self) -> bool;
-    fn next_page(&self, reply: &Reply) -> Option<Request>;
+    fn next_page_in(&self, album: Option<String>, reply: &Reply) -> Option<Request>;
     fn set_password(&mut self, password: Secret);
     fn agree(&mut self);
     fn lay_out(&mut self, layout: Layout);
     fn reply_forms(&self) -> Vec<Form>;
     fn fields(&self) -> serde_json::Result<Secret>;
     fn clone_boxed(&self) -> Box<dyn AnyCommand>;
-    fn run<'a>(self: Box<Self>, node: &'a Handle, progress_sender: &'a ProgressSender) -> RunningCommand<'a>;
+    fn run<'a>(self: Box<Self>, call: Call<'a>) -> RunningCommand<'a>;
 }
 
 impl<C: Command> AnyCommand for C {
@@ -203,16 +254,16 @@ impl<C: Command> AnyCommand for C {
         Command::access(self)
     }
 
-    fn revealed(&self) -> Revealed<'_> {
-        C::REVEALS.by(self)
+    fn revealed_in(&self, album: Option<String>) -> Revealed<'_> {
+        C::REVEALS.by(self, album)
     }
 
     fn may_make_home(&self) -> bool {
         C::MAY_MAKE_HOME
     }
 
-    fn one_album(&self) -> Option<OneAlbum> {
-        Command::one_album(self)
+    fn album_use(&self) -> Option<AlbumUse> {
+        Command::album_use(self)
     }
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
@@ -251,11 +302,11 @@ impl<C: Command> AnyCommand for C {
         Command::changes(self)
     }
 
-    fn album(&self) -> Option<&str> {
-        Command::album(self)
+    fn album_in_arguments(&self) -> Option<&str> {
+        Command::album_in_arguments(self)
     }
 
-    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
+    fn selection(&mut self) -> Option<&mut SelectFlags> {
         Command::selection(self)
     }
 
@@ -263,17 +314,17 @@ impl<C: Command> AnyCommand for C {
         Command::for_photos(self)
     }
 
-    fn given_originals(&self) -> Option<GivenOriginals> {
-        Command::given_originals(self)
+    fn originals_given_in(&self, album: Option<String>) -> Option<GivenOriginals> {
+        Command::given_originals(self, album)
     }
 
     fn bears_mistyped_selection(&self) -> bool {
         Command::bears_mistyped_selection(self)
     }
 
-    fn next_page(&self, reply: &Reply) -> Option<Request> {
+    fn next_page_in(&self, album: Option<String>, reply: &Reply) -> Option<Request> {
         let reply = C::Reply::from_reply(reply.clone()).ok()?;
-        Command::next_page(self, &reply).map(Request::from)
+        Command::next_page(self, &reply).map(|next| Request::new(next, album))
     }
 
     fn set_password(&mut self, password: Secret) {
@@ -300,10 +351,10 @@ impl<C: Command> AnyCommand for C {
         Box::new(self.clone())
     }
 
-    fn run<'a>(self: Box<Self>, node: &'a Handle, progress_sender: &'a ProgressSender) -> RunningCommand<'a> {
+    fn run<'a>(self: Box<Self>, call: Call<'a>) -> RunningCommand<'a> {
         // Without optimisation, an `async` block around the command would keep a second copy of its large state on the stack.
         let running: Pin<Box<dyn Future<Output = Result<C::Reply>> + Send + 'a>> =
-            Box::pin(Command::run(*self, node, progress_sender));
+            Box::pin(Command::run(*self, call));
         into_any_reply(running)
     }
 }

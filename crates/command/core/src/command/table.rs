@@ -20,35 +20,20 @@ pub trait Typed: clap::Args + Debug + Send + 'static {
     /// and for secrets such as a password that was typed in the wrong place.
     const ARGUMENTS: Option<Signature> = None;
 
-    /// What the door has to do. Paths are made absolute here. `asks_in_album!` or `asks_as_typed!` writes this method for a struct
-    /// that is its own request.
+    /// What the door has to do. Paths are made absolute here. `asks_as_typed!` writes this method for a struct that is its own
+    /// request.
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask>;
 }
 
-/// Says in an `impl Typed` that the struct is the request, and that `--album` fills its field `album`.
-#[macro_export]
-macro_rules! asks_in_album {
-    () => {
-        fn into_task(
-            mut self,
-            context: &$crate::arguments::context::Context<'_>,
-        ) -> $crate::command::Result<$crate::command::DoorTask> {
-            self.album = context.album();
-            Ok($crate::command::DoorTask::Ask(self.into()))
-        }
-    };
-}
-pub use asks_in_album;
-
-/// Says in an `impl Typed` that the struct is the request, and is sent as it is.
+/// Says in an `impl Typed` that the struct is the request, and is sent as it is. A command of an album gets that of `--album`.
 #[macro_export]
 macro_rules! asks_as_typed {
     () => {
         fn into_task(
             self,
-            _context: &$crate::arguments::context::Context<'_>,
+            context: &$crate::arguments::context::Context<'_>,
         ) -> $crate::command::Result<$crate::command::DoorTask> {
-            Ok($crate::command::DoorTask::Ask(self.into()))
+            Ok($crate::command::DoorTask::Ask($crate::command::Request::new(self, context.album())))
         }
     };
 }
@@ -110,8 +95,8 @@ pub struct TypedEntry {
 #[derive(Clone, Copy)]
 pub struct RequestEntry {
     pub name: &'static str,
-    /// Reads the request's fields, which are a JSON object.
-    pub read: fn(&[u8]) -> serde_json::Result<Request>,
+    /// Reads the request's fields, which are a JSON object, and adds its album.
+    pub read: fn(&[u8], Option<String>) -> serde_json::Result<Request>,
     pub reply_forms: fn() -> Vec<Form>,
     pub access: Access,
     pub from_page: &'static [PageRule],
@@ -171,7 +156,7 @@ fn parse_words<T: Typed>(matches: &mut clap::ArgMatches) -> Result<Box<dyn Words
     Ok(Box::new(T::from_arg_matches_mut(matches)?))
 }
 
-fn read_request<C: Command>(fields: &[u8]) -> serde_json::Result<Request> {
+fn read_request<C: Command>(fields: &[u8], album: Option<String>) -> serde_json::Result<Request> {
     let command: C = serde_json::from_slice(fields)?;
-    Ok(command.into())
+    Ok(Request::new(command, album))
 }

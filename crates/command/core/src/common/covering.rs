@@ -25,7 +25,7 @@ pub async fn people_of(node: &Handle) -> Result<Vec<PersonsHome>> {
 }
 
 /// Sends a request to a person's node, and passes its progress on. If the user stops the command, that node is told to stop too.
-pub async fn ask<C: Command>(
+pub async fn ask<C: crate::command::Asking>(
     person: &PersonsHome,
     command: C,
     progress_sender: &ProgressSender,

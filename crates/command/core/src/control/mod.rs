@@ -18,6 +18,8 @@ pub mod lines;
 
 use std::path::{Path, PathBuf};
 
+use crate::command::Asking;
+use crate::command::{Call, OfHome};
 use messages::{Cause, Code, Failure, MessageLine, Notice, Progress};
 use node::run::Handle;
 use node::{self, ProgressSender, RunningNode, Sockets};
@@ -108,7 +110,7 @@ impl Control {
     }
 
     /// As `ask_at_once`, for the reply's own struct. Its warnings are dropped.
-    pub async fn get<C: Command>(&self, command: C) -> Result<C::Reply> {
+    pub async fn get<C: Asking>(&self, command: C) -> Result<C::Reply> {
         self.ask_at_once(command.into()).await?.take()
     }
 
@@ -192,9 +194,10 @@ impl Command for Watch {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<DoneMessage> {
+    async fn run(self, _call: Call<'_>) -> Result<DoneMessage> {
         Err(Failure::new(Code::Internal, "watch is a stream, not a request", ""))
     }
 }
@@ -208,10 +211,11 @@ impl Command for FollowMessages {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<DoneMessage> {
-        Watch {}.run(node, progress_sender).await
+    async fn run(self, call: Call<'_>) -> Result<DoneMessage> {
+        Watch {}.run(call).await
     }
 }
 

@@ -28,11 +28,12 @@ impl SharedNames {
     /// What has to be checked before this request, if it changes images that it names.
     pub fn before(request: &mut Request) -> Option<SharedNames> {
         let changes = request.changes();
+        let album = request.album.clone();
         let typed = request.typed_names().filter(|typed| changes || typed.are_for_deletion)?;
         let names: Vec<String> = typed.names.iter().map(|name| name.nfc().collect()).collect();
 
-        let TypedNames { album, among, are_for_deletion, .. } = typed;
-        (!names.is_empty()).then(|| SharedNames { album: album.clone(), names, among, are_for_deletion })
+        let TypedNames { among, are_for_deletion, .. } = typed;
+        (!names.is_empty()).then(|| SharedNames { album, names, among, are_for_deletion })
     }
 
     /// Fails with `ambiguous` if several images have one of the names. What is wrong with the album is for the request itself to say.

@@ -27,7 +27,6 @@ pub enum Among {
 
 /// The names of images in a request.
 pub struct TypedNames<'a> {
-    pub(super) album: &'a Option<String>,
     pub(super) names: Vec<&'a mut String>,
     pub(super) among: Among,
     /// If so, they are never completed.
@@ -37,14 +36,14 @@ pub struct TypedNames<'a> {
 }
 
 impl<'a> TypedNames<'a> {
-    pub fn new(album: &'a Option<String>, names: impl IntoIterator<Item = &'a mut String>) -> Self {
+    pub fn new(names: impl IntoIterator<Item = &'a mut String>) -> Self {
         let names = names.into_iter().collect();
-        Self { album, names, among: Among::Album, are_for_deletion: false, words_with_text: None }
+        Self { names, among: Among::Album, are_for_deletion: false, words_with_text: None }
     }
 
     /// Of `NAME TEXT…` only the first word is sure to be a name, and a single word is the text. If the last word was quoted, the
     /// others are probably all names.
-    pub fn before_text(album: &'a Option<String>, words: &'a mut [String]) -> Self {
+    pub fn before_text(words: &'a mut [String]) -> Self {
         let is_text_quoted = words.last().is_some_and(|text| text.contains(' '));
         let most = words.len().saturating_sub(1);
         let count = if is_text_quoted { most } else { most.min(1) };
@@ -53,7 +52,7 @@ impl<'a> TypedNames<'a> {
         let first_words = words.first().map(String::as_str).into_iter().chain(text).take(NAME_WORDS_MAX);
         let words_with_text = Some(first_words.map(str::to_owned).collect());
 
-        Self { words_with_text, ..Self::new(album, &mut words[..count]) }
+        Self { words_with_text, ..Self::new(&mut words[..count]) }
     }
 
     pub fn among(self, among: Among) -> Self {
@@ -91,15 +90,14 @@ impl NameField for Vec<String> {
 /// Adds the endings to the names in a request. A name that fits no image stays, and the command says so.
 /// Errors: `ambiguous` if a name fits several images; `not_found` if a word may be only a part of a name.
 pub async fn complete_names(request: &mut Request, node: &Handle) -> Result<()> {
-    let Some(TypedNames { album, names, among, are_for_deletion, words_with_text }) = request.typed_names()
-    else {
+    let label = request.album.clone();
+    let Some(TypedNames { names, among, are_for_deletion, words_with_text }) = request.typed_names() else {
         return Ok(());
     };
     if names.is_empty() || (are_for_deletion && !names.iter().any(|name| name.contains('~'))) {
         return Ok(());
     }
 
-    let label = album.clone();
     let typed_names: Vec<String> = names.iter().map(|name| name.to_string()).collect();
 
     let look_up = move |node: &Snapshot| -> Result<Vec<Option<String>>> {

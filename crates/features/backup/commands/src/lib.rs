@@ -106,27 +106,28 @@ impl Command for Backup {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
+    type Scope = OfHome;
     type Reply = MadeBackup;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if self.moving_out {
-            let report = Box::pin(moving_out::back_up(self, node, progress_sender)).await?;
+            let report = Box::pin(moving_out::back_up(self, call.node, call.progress)).await?;
             return Ok(report.into());
         }
 
         let Self { dir, settings, verify, .. } = self;
-        let people = covering::people_of(node).await?;
-        let missing_albums = AbsentAlbum::read(node).await?;
+        let people = covering::people_of(call.node).await?;
+        let missing_albums = AbsentAlbum::read(call.node).await?;
         let making = backup_files::make_and_recover(
             backup_files::Purpose::Keeping,
-            node,
+            call.node,
             (dir.clone(), settings),
             verify,
-            progress_sender,
+            call.progress,
         );
         let (report, recovered) = Box::pin(making).await?;
 
@@ -139,8 +140,8 @@ impl Command for Backup {
             unlisted_files: 0,
         };
         if !backup.report.stopped {
-            node::custody::further::remember_backup(node, &dir).await;
-            backup.unlisted_files = node::storage::unlisted::count_after_loss(node).await?;
+            node::custody::further::remember_backup(call.node, &dir).await;
+            backup.unlisted_files = node::storage::unlisted::count_after_loss(call.node).await?;
         }
 
         for person in people {
@@ -153,7 +154,7 @@ impl Command for Backup {
             let dir = store::backup::folder_of_person(&dir, &person.name);
             let request = Backup { dir, settings, verify, moving_out: false };
 
-            let failure = match covering::ask(&person, request, progress_sender).await {
+            let failure = match covering::ask(&person, request, call.progress).await {
                 Ok(part) => {
                     backup.add_part(&person.name, part);
                     None

@@ -58,17 +58,18 @@ impl Command for MergeBackup {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
+    type Scope = OfHome;
     type Reply = RestoredBackup;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let _ = progress_sender.try_send(Progress::new("reading the backup", 0, 0, "nothing"));
-        node.load_whole_home().await?;
-        let mut merge = Box::pin(Merge::begin(node, self.dir.clone())).await?;
-        search_for_own_albums(node, Effort::Now, SEARCH_WAIT).await;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let _ = call.progress.try_send(Progress::new("reading the backup", 0, 0, "nothing"));
+        call.node.load_whole_home().await?;
+        let mut merge = Box::pin(Merge::begin(call.node, self.dir.clone())).await?;
+        search_for_own_albums(call.node, Effort::Now, SEARCH_WAIT).await;
 
         let mut merged = Merged { other_files: merge.other_files, ..Merged::default() };
-        merge.report.albums = Box::pin(merged.add_albums(node, merge.albums.clone())).await?;
-        let copy_error = Box::pin(merge.add_files(node, progress_sender)).await?;
+        merge.report.albums = Box::pin(merged.add_albums(call.node, merge.albums.clone())).await?;
+        let copy_error = Box::pin(merge.add_files(call.node, call.progress)).await?;
         merged.problems.extend(copy_error.map(|why| format!("a file {why}")));
 
         let device = merge.device;
@@ -77,7 +78,7 @@ impl Command for MergeBackup {
             let is_other_in_use = node.device() != Some(device) && !is_revoked;
             (node.recipients_by_backup(), is_other_in_use.then(|| device_name(node, &device)))
         };
-        let (recipients, not_revoked) = node.read_snapshot(read_access).await?;
+        let (recipients, not_revoked) = call.node.read_snapshot(read_access).await?;
         merged.not_revoked = not_revoked;
 
         let (earlier, file) = (merge.settings, self.settings.clone());
@@ -86,7 +87,7 @@ impl Command for MergeBackup {
 
         for name in merge.people {
             if !restored.report.stopped {
-                let outcome = Box::pin(self.merge_person(node, &name, progress_sender)).await;
+                let outcome = Box::pin(self.merge_person(call.node, &name, call.progress)).await;
                 add_person(&mut restored, &mut merged, name, outcome);
             }
         }

@@ -21,8 +21,6 @@ use search_index::camera_facts;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddReceived {
-    /// Ids of the album and of the connection's maker.
-    pub album: Option<String>,
     pub maker: String,
     /// It has all the files beneath it.
     pub folder: PathBuf,
@@ -139,15 +137,22 @@ impl AddReceived {
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<AddedImages> {
-        let add = AddImage { album: Some(id.hex()), paths, ..AddImage::default() };
+        let add = AddImage { paths, ..AddImage::default() };
         let stated = self
             .files
             .iter()
             .map(|file| (file.path.clone(), Stated::new(file.made, &file.folders, self.label.as_deref())));
         let found_by = FoundBy::Phone { stated: stated.collect(), feed, agreement };
         let mut hashes = BTreeMap::new();
-        let (report, _) =
-            Box::pin(add.add_noting_hashes(found_by, None, node, progress_sender, &mut hashes)).await?;
+        let (report, _) = Box::pin(add.add_noting_hashes(
+            Some(id.hex()),
+            found_by,
+            None,
+            node,
+            progress_sender,
+            &mut hashes,
+        ))
+        .await?;
 
         let mut halves = Vec::new();
         for file in &self.files {
@@ -182,16 +187,17 @@ impl Command for AddReceived {
     const IS_UNATTENDED: bool = true;
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = ReceivedFates;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let strip_gps = node.strip_gps.is_on().await;
-        let album = self.album.clone().unwrap_or_default();
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let strip_gps = call.node.strip_gps.is_on().await;
+        let album = call.album.clone().unwrap_or_default();
         let maker = self.maker.clone();
-        let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
+        let id = call.node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
 
         // The gate would hold the files back too, but only after their places have been noted.
-        self.agreement.require(self.kind.feed(), node, id).await?;
+        self.agreement.require(self.kind.feed(), call.node, id).await?;
 
         let folder = self.folder.clone();
         let files = self.files.clone();
@@ -200,30 +206,31 @@ impl Command for AddReceived {
         let mut outcome = Outcome { fates, problem: None };
 
         // These files are not added, because an album has met them before.
-        for path in again::removed_before(node, id, &self.former_albums, &self.files, strip_gps).await? {
+        for path in again::removed_before(call.node, id, &self.former_albums, &self.files, strip_gps).await? {
             outcome.fates.insert(path, Fate::Removed);
         }
         for (path, earlier) in &place_comers {
-            if let Some(fate) = Box::pin(again::bring_place(node, id, path, earlier, strip_gps)).await? {
+            if let Some(fate) = Box::pin(again::bring_place(call.node, id, path, earlier, strip_gps)).await? {
                 outcome.fates.insert(path.clone(), fate);
             }
         }
         paths.retain(|path| !outcome.fates.contains_key(path));
 
-        for (film, album) in albums_of_moved_photos(node, id, &self).await? {
+        for (film, album) in albums_of_moved_photos(call.node, id, &self).await? {
             let films: Vec<PathBuf> = paths.extract_if(.., |path| *path == film).collect();
 
             // The user has put the film's photo there, for all who see that album.
-            let consent = (Feed::ByHand, everybody_in(node, album.hex()).await?);
-            Box::pin(self.add_to(album, consent, films, &mut outcome, node, progress_sender)).await?;
+            let consent = (Feed::ByHand, everybody_in(call.node, album.hex()).await?);
+            Box::pin(self.add_to(album, consent, films, &mut outcome, call.node, call.progress)).await?;
         }
         let consent = (self.kind.feed(), self.agreement.clone());
-        let report = Box::pin(self.add_to(id, consent, paths, &mut outcome, node, progress_sender)).await?;
-        again::trash_replaced(node, id, &self.files, &place_comers, &outcome.fates).await?;
+        let report =
+            Box::pin(self.add_to(id, consent, paths, &mut outcome, call.node, call.progress)).await?;
+        again::trash_replaced(call.node, id, &self.files, &place_comers, &outcome.fates).await?;
 
         let looked_at = if strip_gps { 0 } else { 2 * WITHOUT_PLACE_MAX as usize };
         let last = &report.added[report.added.len().saturating_sub(looked_at)..];
-        let facts = Box::pin(camera_facts::read(node, id, last, progress_sender)).await;
+        let facts = Box::pin(camera_facts::read(call.node, id, last, call.progress)).await;
         let mut have_places: Vec<bool> =
             facts.iter().filter(|it| it.camera.is_some()).map(|it| it.position.is_some()).collect();
         have_places.extend(place_comers.keys().map(|_| true));

@@ -74,9 +74,10 @@ impl Command for AlbumFolder {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = FolderEntries;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let list = move |node: &Snapshot| {
             if node.engine.me().is_none_or(|me| me.author.user().hex() != self.maker) {
                 return Err(edit_failure(EditError::NoUser));
@@ -105,7 +106,7 @@ impl Command for AlbumFolder {
                 })
                 .unwrap_or_default())
         };
-        node.read_snapshot(list).await?
+        call.node.read_snapshot(list).await?
     }
 }
 

@@ -41,9 +41,6 @@ const PHONE_ALBUMS_MAX: usize = 64;
   calotype connect phone --renew 3f2a9c1b
   /connect folder")]
 pub struct Connect {
-    /// `None` never means the current album, which may be a shared one.
-    #[arg(skip)]
-    pub album: Option<String>,
     /// What to connect
     pub kind: ConnectionKind,
     /// A note for yourself, such as which phone it is
@@ -68,15 +65,15 @@ impl Typed for Connect {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album_flag();
+        let album = context.album_flag();
         self.no_lan = !context.settings.lan.value;
 
-        if self.renew.is_some() && self.album.is_some() {
+        if self.renew.is_some() && album.is_some() {
             let hint = "leave out --album, or make a new connection without --renew";
             return Err(Failure::new(Code::Usage, "a renewed connection keeps its album", hint));
         }
 
-        Ok(DoorTask::Ask(self.into()))
+        Ok(DoorTask::Ask(self.in_album(album).into()))
     }
 }
 
@@ -189,7 +186,7 @@ async fn private_album(
         set_up_for_phones(node, id.clone(), AlbumPast::Unknown).await?;
         return Ok(id);
     }
-    let made = Box::pin(CreateAlbum::new(name).run(node, progress_sender)).await?;
+    let made = Box::pin(CreateAlbum::new(name).run(Call::of_home(node, progress_sender))).await?;
     set_up_for_phones(node, made.album_id.clone(), AlbumPast::Empty).await?;
     node.with(move |node| node.set_current(current.or(node.current_album))).await?;
     Ok(made.album_id)
@@ -198,8 +195,8 @@ async fn private_album(
 impl Command for Connect {
     const NAME: &str = "connect";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| match request.kind {
-        ConnectionKind::Phone => request.album.clone().map(SharedAlbum::ForNewPhone),
+    const REVEALS: Reveals<Self> = Reveals::Album(|request, album| match request.kind {
+        ConnectionKind::Phone => album.map(SharedAlbum::ForNewPhone),
         // Each file is put into a folder on purpose.
         ConnectionKind::Folder => None,
     });
@@ -207,21 +204,23 @@ impl Command for Connect {
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("connect", |page| {
         Ok(Connect {
             kind: page.required("kind")?,
-            album: page.get("into")?,
             label: page.get("label")?,
             see: page.get("see")?,
             by_address: false,
             no_lan: false,
             renew: page.get("renew")?,
         }
+        .in_album(page.get("into")?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NewConnection;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Connect { kind, album, label, see, by_address, no_lan, renew } = self;
-        let strip_gps = node.strip_gps.is_on().await;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Connect { kind, label, see, by_address, no_lan, renew } = self;
+        let album = call.album;
+        let strip_gps = call.node.strip_gps.is_on().await;
         let is_renewed = renew.is_some();
         let (label, is_phone) = (checked_label(label)?, kind == ConnectionKind::Phone);
         let look = move |node: &mut Node| {
@@ -231,20 +230,21 @@ impl Command for Connect {
             let album = album.map(|album| album.id().hex());
             Ok::<_, Failure>((album, user.hex(), node.lan_address, node.config.mdns))
         };
-        let (mut album, maker, lan, has_name) = node.with(look).await??;
+        let (mut album, maker, lan, has_name) = call.node.with(look).await??;
         let mut former_albums = Vec::new();
         let mut agreement = Agreement::default();
         if let Some(album) = &album {
             // A yes to what other computers may have done ends with this note, so it is written first.
             if is_phone {
-                set_up_for_phones(node, album.clone(), AlbumPast::Unknown).await?;
+                set_up_for_phones(call.node, album.clone(), AlbumPast::Unknown).await?;
             }
-            agreement = everybody_in(node, album.clone()).await?;
+            agreement = everybody_in(call.node, album.clone()).await?;
         } else if is_phone && !is_renewed {
-            let folder = folder_of(node).await?;
+            let folder = folder_of(call.node).await?;
             let record = blocking(move || folder.read()).await?;
             former_albums = albums_of_phones(&record);
-            let chosen = private_album(node, maker.clone(), former_albums.clone(), progress_sender).await?;
+            let chosen =
+                private_album(call.node, maker.clone(), former_albums.clone(), call.progress).await?;
 
             // An album that takes the place of earlier ones keeps out what was removed there, for its later phones too.
             former_albums.retain(|id| *id != chosen);
@@ -252,7 +252,7 @@ impl Command for Connect {
         }
         let secret = if is_phone { new_password() } else { new_secret() };
         let secret_hash = secret_hash(&secret);
-        let made = change_record(node, move |folder, record| {
+        let made = change_record(call.node, move |folder, record| {
             if let Some(id) = &renew {
                 to_renew(record, id, kind)?;
             } else if record.live_connections().count() >= CONNECTIONS_MAX {
@@ -306,7 +306,7 @@ impl Command for Connect {
             Ok(connection)
         })
         .await?;
-        let (folder, entrance, user) = (folder_of(node).await?, made.entrance(), made.user());
+        let (folder, entrance, user) = (folder_of(call.node).await?, made.entrance(), made.user());
         let await_server = move || {
             let certificate =
                 entrance.is_in_lan().then(|| folder.certificate(entrance.address.ip())).transpose()?;
@@ -315,7 +315,8 @@ impl Command for Connect {
         };
         let (fingerprint, record) = blocking(await_server).await?;
         let lasting_url = record.named_origin(entrance).filter(|_| has_name && !by_address);
-        let connection = entries(node, Record { connections: vec![made], ..record }).await?.swap_remove(0);
+        let connection =
+            entries(call.node, Record { connections: vec![made], ..record }).await?.swap_remove(0);
         let [files, _] = nextcloud::files_paths(&user);
         let dav = connection.url.clone() + &if is_phone { files } else { format!("/dav/{secret}/") };
         Ok(NewConnection {

@@ -304,39 +304,40 @@ impl Command for Connections {
     const NAME: &str = "connections";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> =
-        Reveals::Album(|request| request.agree.clone().map(SharedAlbum::OfConnection));
+        Reveals::Album(|request, _| request.agree.clone().map(SharedAlbum::OfConnection));
     const PAUSES_BACKGROUND_WORK: bool = false;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("connections", |page| {
         Ok(Connections { end: page.get("end")?, agree: page.get("agree")? }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = ConnectionList;
 
     fn only_looks(&self) -> bool {
         self.end.is_none() && self.agree.is_none()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let is_agreeing = self.agree.is_some();
         let mut which = self.end.or(self.agree).map(|which| which.to_lowercase());
 
-        let mut watched = FolderFeed::all(node).await?.into_iter();
+        let mut watched = FolderFeed::all(call.node).await?.into_iter();
         if let Some(feed) = watched.find(|feed| which.as_ref() == Some(&feed.id)) {
             if !is_agreeing {
                 let hint = "stop the command that watches it, or type \0/config unset watch_folder";
                 return Err(Failure::new(Code::Usage, format!("{} is a watched folder", feed.id), hint));
             }
-            Box::pin(feed.require_consent(node)).await?;
+            Box::pin(feed.require_consent(call.node)).await?;
             which = None;
         }
 
         let agreement = match which.clone().filter(|_| is_agreeing) {
-            Some(id) => agree_to_everybody(node, id).await?,
+            Some(id) => agree_to_everybody(call.node, id).await?,
             None => Agreement::default(),
         };
 
-        let (record, ended) = change_record(node, move |folder, record| {
+        let (record, ended) = change_record(call.node, move |folder, record| {
             let ends_all = !is_agreeing && which.as_deref() == Some("all");
             if let Some(id) = which.as_ref().filter(|_| !ends_all)
                 && record.connections.iter().all(|connection| connection.id != *id)
@@ -364,8 +365,8 @@ impl Command for Connections {
             Ok((listed, ended))
         })
         .await?;
-        let connections = entries(node, record).await?;
-        let watched_folders = WatchedFolderEntry::all(node).await?;
+        let connections = entries(call.node, record).await?;
+        let watched_folders = WatchedFolderEntry::all(call.node).await?;
         Ok(ConnectionList {
             connections,
             watched_folders,

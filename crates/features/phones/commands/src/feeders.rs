@@ -44,8 +44,8 @@ pub(super) async fn everybody_in(node: &Handle, album: String) -> Result<Agreeme
 impl PhoneWarning {
     /// `None` also for a wrong album or id, which the command itself reports.
     pub async fn by(request: &Request, node: &Handle) -> Option<Self> {
-        if let Some(feeders) = Feeders::before(request) {
-            let (album, list) = feeders.find(node).await.ok()?;
+        if let Some(InAlbum { album: label, command: feeders }) = Feeders::before(request) {
+            let (album, list) = feeders.find(label, node).await.ok()?;
             let text = Feeders::warning(&list);
 
             let audience_before = everybody_in(node, album.clone()).await.ok()?;
@@ -104,19 +104,20 @@ impl FedAlbum {
 /// Asks for the open connections and the watched folders that add to an album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Feeders {
-    pub album: Option<String>,
     /// Id of a published link, whose album is meant in place of `album`.
     pub link: Option<String>,
 }
 
 impl Feeders {
     /// What has to be asked before this request, if it lets others see an album.
-    fn before(request: &Request) -> Option<Feeders> {
+    fn before(request: &Request) -> Option<InAlbum<Feeders>> {
         match request.revealed() {
             Revealed::Album(SharedAlbum::Named(album) | SharedAlbum::ForOutsiders(album)) => {
-                Some(Feeders { album, link: None })
+                Some(Feeders { link: None }.in_album(album))
             }
-            Revealed::Album(SharedAlbum::OfLink(link)) => Some(Feeders { album: None, link: Some(link) }),
+            Revealed::Album(SharedAlbum::OfLink(link)) => {
+                Some(Feeders { link: Some(link) }.in_current_album())
+            }
             Revealed::Album(SharedAlbum::ForNewPhone(_) | SharedAlbum::OfConnection(_))
             | Revealed::Nothing
             | Revealed::CutParts(_) => None,
@@ -145,10 +146,10 @@ impl Feeders {
     }
 
     /// The album's id, and what adds to it.
-    async fn find(self, node: &Handle) -> Result<(String, ConnectionList)> {
+    async fn find(self, album_label: Option<String>, node: &Handle) -> Result<(String, ConnectionList)> {
         let label = match &self.link {
             Some(link) => Some(publish_commands::album_of_link(node, link).await?),
-            None => self.album,
+            None => album_label,
         };
         let describe = move |node: &mut Node| {
             let album = node.album(label.as_deref())?;
@@ -179,12 +180,13 @@ impl Command for Feeders {
     const ONLY_LOOKS: bool = true;
 
     const FROM_PAGE: &[PageRule] =
-        &[PageRule::at_home("feeders", |page| Ok(Feeders { album: page.album()?, link: None }.into()))];
+        &[PageRule::at_home("feeders", |page| Ok(Feeders { link: None }.in_album(page.album()?).into()))];
 
+    type Scope = OfAlbum;
     type Reply = ConnectionList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (_, list) = self.find(node).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (_, list) = self.find(call.album.clone(), call.node).await?;
         Ok(list)
     }
 }

@@ -42,14 +42,15 @@ impl Command for ReviewKept {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = ReceivedFates;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let ReviewKept { album, maker, former_albums, files } = self;
-        let strip_gps = node.strip_gps.is_on().await;
-        let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
+        let strip_gps = call.node.strip_gps.is_on().await;
+        let id = call.node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
 
-        let handle = node.clone();
+        let handle = call.node.clone();
         let hashes_of = move |file: &KeptFile| {
             let mut hashes: Vec<BlobHash> =
                 file.hashes.iter().filter_map(|hash| BlobHash::from_hex(hash)).collect();
@@ -65,7 +66,7 @@ impl Command for ReviewKept {
 
         let mut removed = Vec::new();
         for album in former_albums.iter().filter_map(|former| AlbumId::from_hex(former)).chain([id]) {
-            removed.push(node::purge::removed_files(node, album, Undos::Count).await?);
+            removed.push(node::purge::removed_files(call.node, album, Undos::Count).await?);
         }
         let judge = move |node: &Snapshot| {
             let album = album_here(node, id)?;
@@ -80,7 +81,7 @@ impl Command for ReviewKept {
             };
             Ok::<Vec<_>, Failure>(hashes.iter().map(|hashes| hashes.iter().find_map(fate_of)).collect())
         };
-        let fates = node.read_snapshot(judge).await??;
+        let fates = call.node.read_snapshot(judge).await??;
         Ok(ReceivedFates { fates, problem: None, have_places: Vec::new() })
     }
 }
@@ -113,13 +114,14 @@ impl Command for FindMoved {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = FolderEntries;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let FindMoved { maker, hash, or_removed } = self;
         let found = match BlobHash::from_hex(&hash) {
-            Some(file) if or_removed => album_that_has_or_had(node, maker, file).await?,
-            Some(file) => node.with(move |node| album_with(node, &maker, &file)).await?,
+            Some(file) if or_removed => album_that_has_or_had(call.node, maker, file).await?,
+            Some(file) => call.node.with(move |node| album_with(node, &maker, &file)).await?,
             None => None,
         };
 

@@ -191,7 +191,7 @@ pub enum Widening {
 impl Command for ChangeLink {
     const NAME: &str = "change-link";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| {
+    const REVEALS: Reveals<Self> = Reveals::Album(|request, _| {
         let chooses_photos_again = request.all_photos || request.select != SelectFlags::default();
         (chooses_photos_again && !request.dry_run).then(|| SharedAlbum::OfLink(request.id.clone()))
     });
@@ -216,6 +216,7 @@ impl Command for ChangeLink {
     })
     .with_details()];
 
+    type Scope = OfHome;
     type Reply = ChangedLink;
 
     fn changes(&self) -> bool {
@@ -230,21 +231,21 @@ impl Command for ChangeLink {
         self.dry_run
     }
 
-    fn given_originals(&self) -> Option<GivenOriginals> {
-        (self.originals == Some(true) && !self.dry_run).then(|| GivenOriginals::ByLink(self.id.clone()))
+    fn given_originals(&self, _album: Option<String>) -> Option<GivenOriginals> {
+        (self.originals == Some(true) && !self.dry_run).then_some(GivenOriginals::ByLink(self.id.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let changing = CHANGING.lock().await;
-        let (files, mut before) = LinkFiles::find_live(node, &self.id).await?;
-        add_missing_keys(node, &files, &mut before).await?;
-        let Some((album, _)) = standing(node, &before).await? else { return Err(has_ended()) };
+        let (files, mut before) = LinkFiles::find_live(call.node, &self.id).await?;
+        add_missing_keys(call.node, &files, &mut before).await?;
+        let Some((album, _)) = standing(call.node, &before).await? else { return Err(has_ended()) };
 
-        let mut after = Box::pin(self.applied_to(before.clone(), node, album, progress_sender)).await?;
+        let mut after = Box::pin(self.applied_to(before.clone(), call.node, album, call.progress)).await?;
         after.answers = self.answers.applied_to(&before, &files.folder).await?;
         after.carry_answers_over(&before, self.select.narrows());
-        let (album_name, shown_before) = shown_files(node, album, &before, progress_sender).await?;
-        let (_, shown_after) = shown_files(node, album, &after, progress_sender).await?;
+        let (album_name, shown_before) = shown_files(call.node, album, &before, call.progress).await?;
+        let (_, shown_after) = shown_files(call.node, album, &after, call.progress).await?;
         let mut report = ChangedLink {
             link: PublishedLink::new(&before, album_name.clone(), files.status().await),
             is_dry_run: self.dry_run,
@@ -262,16 +263,17 @@ impl Command for ChangeLink {
         let mut links = vec![files.clone()];
         let mut current = files.clone();
         if self.password.is_some() || (self.no_password && before.keys.has_password()) {
-            current =
-                Box::pin(replace(node, &files, after, &album_name, self.password, progress_sender)).await?;
+            current = Box::pin(replace(call.node, &files, after, &album_name, self.password, call.progress))
+                .await?;
             links.push(current.clone());
             report.replaces = Some(before.id);
         } else {
             // The storage is probed before the link offers answers, and before it signs with another key.
             let needs_probe = before.answers.is_none() || self.answers.key.is_some();
-            let _turn = if needs_probe { Box::pin(intake::open(node, &files, &after)).await? } else { None };
+            let _turn =
+                if needs_probe { Box::pin(intake::open(call.node, &files, &after)).await? } else { None };
 
-            after.announcement().renew(node).await?;
+            after.announcement().renew(call.node).await?;
             files.change(move |link| link.take_terms(after)).await?;
         }
         drop(changing);
@@ -283,13 +285,13 @@ impl Command for ChangeLink {
         if self.waits {
             for files in &links {
                 let turn = files.wait_for_turn().await?;
-                let updated = update(node, files, &turn, Care::Changes, progress_sender).await;
+                let updated = update(call.node, files, &turn, Care::Changes, call.progress).await;
                 failure = failure.or(updated.err());
             }
-            failure = failure.or(Box::pin(intake::take_in(node, &current, false)).await.err());
+            failure = failure.or(Box::pin(intake::take_in(call.node, &current, false)).await.err());
         }
         if report.replaces.is_some() {
-            Box::pin(probe(node, &current)).await?;
+            Box::pin(probe(call.node, &current)).await?;
             report.is_former_open = files.link().await?.is_some();
         }
 

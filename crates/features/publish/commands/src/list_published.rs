@@ -43,8 +43,6 @@ pub struct Arguments {
 
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 pub struct Publications {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Import visitors' answers, upload what the web space lacks or has lost, and test each link
     #[arg(long, conflicts_with = "end")]
     pub update: bool,
@@ -74,8 +72,8 @@ impl Typed for Arguments {
         }
 
         Ok(DoorTask::Ask(match self.view {
-            Some(id) => ViewLink { album: None, id: Some(id) }.into(),
-            None => Publications { album: context.album_flag(), ..self.list }.into(),
+            Some(id) => ViewLink { id: Some(id) }.in_current_album().into(),
+            None => Publications { ..self.list }.in_album(context.album_flag()).into(),
         }))
     }
 }
@@ -172,16 +170,17 @@ impl Command for Publications {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("published", |page| {
         Ok(Publications {
-            album: page.album()?,
             update: page.get("update")?,
             resend: None,
             end: page.get("end")?,
             forget: page.get("forget")?,
         }
+        .in_album(page.album()?)
         .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = PublishedList;
 
     fn only_looks(&self) -> bool {
@@ -192,12 +191,8 @@ impl Command for Publications {
         self.end.is_some()
     }
 
-    fn album(&self) -> Option<&str> {
-        self.album.as_deref()
-    }
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (label, which) = (self.album, self.end.map(|id| id.trim().to_lowercase()));
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (label, which) = (call.album, self.end.map(|id| id.trim().to_lowercase()));
         let mut to_resend = self.resend.map(|id| id.trim().to_lowercase());
         let look = move |node: &mut Node| {
             let chosen = label.map(|label| node.album_id(Some(&label))).transpose()?;
@@ -206,9 +201,9 @@ impl Command for Publications {
             let told = albums.flat_map(|album| AlbumAudience::of(node, album).links);
             Ok::<_, Failure>((chosen.map(|id| id.hex()), told.collect()))
         };
-        let (chosen, elsewhere) = node.with(look).await??;
+        let (chosen, elsewhere) = call.node.with(look).await??;
         let (mut list, mut failure) = (PublishedList { elsewhere, ..PublishedList::default() }, None);
-        let folder = folder_of(node).await?;
+        let folder = folder_of(call.node).await?;
 
         // The guest links and TVs of this machine have a command of their own.
         let reader = folder.clone();
@@ -219,7 +214,7 @@ impl Command for Publications {
         for files in LinkFiles::all(&folder).await {
             let link = files.link().await?.filter(|it| chosen.as_ref().is_none_or(|id| *id == it.album));
             let Some(link) = link else { continue };
-            list.add_cautions(node, &files, &link).await?;
+            list.add_cautions(call.node, &files, &link).await?;
             let told = list.elsewhere.extract_if(.., |it| it.id == link.id).last();
             let ends = which.as_ref().is_some_and(|it| it == "all" || *it == link.id);
             if ends {
@@ -227,14 +222,14 @@ impl Command for Publications {
             }
             let resends = to_resend.take_if(|id| *id == link.id).is_some();
             if self.update {
-                failure = failure.or(Box::pin(intake::take_in(node, &files, true)).await.err());
+                failure = failure.or(Box::pin(intake::take_in(call.node, &files, true)).await.err());
             }
             if ends || resends || self.update {
                 let care = if resends { Care::Resend } else { Care::Everything };
                 let turn = files.wait_for_turn().await?;
-                match update(node, &files, &turn, care, progress_sender).await {
+                match update(call.node, &files, &turn, care, call.progress).await {
                     Err(_) if self.forget => {
-                        forget(node, &link, &files, &turn).await?;
+                        forget(call.node, &link, &files, &turn).await?;
                         list.left_behind.insert(link.id.clone(), link.folder_text());
                         list.given_up.push(link.id);
                         continue;
@@ -243,17 +238,17 @@ impl Command for Publications {
                 }
             }
             if resends {
-                failure = failure.or(Box::pin(intake::take_in(node, &files, true)).await.err());
+                failure = failure.or(Box::pin(intake::take_in(call.node, &files, true)).await.err());
             }
             if resends || self.update {
-                Box::pin(probe(node, &files)).await?;
+                Box::pin(probe(call.node, &files)).await?;
             }
             let Some(link) = files.link().await? else {
                 list.ended.push(link.id);
                 continue;
             };
             let album = told.map_or_else(|| human::short_id(&link.album), |it| it.album);
-            let link = with_present_names(node, link).await?;
+            let link = with_present_names(call.node, link).await?;
             list.links.push(PublishedLink::new(&link, album, files.status().await).with_intake(&files).await);
         }
         list.links.sort_by(|a, b| a.made.cmp(&b.made));
@@ -271,10 +266,10 @@ impl Command for Publications {
                 let why = format!("no published link has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
                 Failure::new(Code::NotFound, why, "\0/published lists them")
             })?;
-            list.elsewhere.extend(end_elsewhere(node, told, self.forget).await?);
+            list.elsewhere.extend(end_elsewhere(call.node, told, self.forget).await?);
             list.given_up.push(id);
         }
-        list.outside = crate::answering::outside_album::read(node, chosen).await?;
+        list.outside = crate::answering::outside_album::read(call.node, chosen).await?;
         Ok(list)
     }
 }

@@ -90,7 +90,6 @@ impl Typed for Arguments {
         let url = self.url.as_deref().map(remote::web::secure_address).transpose()?;
         let place = self.space.map(|typed| flags.place(&typed, false, context)).transpose()?;
         let request = Publish {
-            album: context.album(),
             url,
             place: place.map(Box::new),
             chosen: None,
@@ -102,7 +101,8 @@ impl Typed for Arguments {
             select: self.select,
             answers: self.answers.into_wish(context)?,
             waits: true,
-        };
+        }
+        .in_album(context.album());
 
         Ok(match context.link_password_source(self.password)? {
             Some(from) => DoorTask::NeedsPassword { command: PasswordCommand::OfLink(request.into()), from },
@@ -113,7 +113,6 @@ impl Typed for Arguments {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Publish {
-    pub album: Option<String>,
     /// Without `place` and `url`, the remembered web space is meant.
     pub place: Option<Box<Place>>,
     pub url: Option<String>,
@@ -134,15 +133,13 @@ pub struct Publish {
 impl Command for Publish {
     const NAME: &str = "publish";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> =
-        Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::ForOutsiders(album)));
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("publish", |page| {
         Ok(Publish {
-            album: page.album()?,
             place: page.has("place").then(|| page.vault_place()).transpose()?.map(Box::new),
             chosen: page.if_chosen(PageInput::chosen_photos)?,
             url: page.get::<Option<String>>("url")?.filter(|url| !url.is_empty()),
@@ -155,39 +152,41 @@ impl Command for Publish {
             answers: page_input::answer_wish(page)?,
             waits: false,
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = PublishedLink;
 
     fn set_password(&mut self, password: Secret) {
         self.password = Some(password);
     }
 
-    fn given_originals(&self) -> Option<GivenOriginals> {
-        self.originals.then(|| GivenOriginals::ByNewLink(self.album.clone()))
+    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+        self.originals.then_some(GivenOriginals::ByNewLink(album))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let answers = self.answers.clone();
         let waits = self.waits;
-        let folder = folder_of(node).await?;
+        let folder = folder_of(call.node).await?;
         let remembered = Destination::remembered(&folder).await.ok().flatten();
         let named = Destination::named(self.place.as_deref(), self.url.as_deref())?;
         let destination = match &named {
             Some(named) => named.clone(),
             None => Destination::required(&folder).await?,
         };
-        destination.refuse_folder_with_home(node).await?;
-        let (mut link, album) = self.into_link(node, destination.clone()).await?;
+        destination.refuse_folder_with_home(call.node).await?;
+        let (mut link, album) = self.into_link(call.album.clone(), call.node, destination.clone()).await?;
         link.answers = answers.applied_to(&link, &folder).await?;
         link.show_own_answers();
 
         // This is said before anything is sent, so that there is time to stop.
         let plan = Plan { album: Some(link.album.clone()), select: link.select.clone(), grant: link.grant() };
-        let limit = near_limit(node, &folder, &destination, Some(plan)).await?;
+        let limit = near_limit(call.node, &folder, &destination, Some(plan)).await?;
         if let Some(text) = limit.as_ref().map(|caution| caution.text()) {
-            node.enqueue(move |node| node::news::warn(node, text));
+            call.node.enqueue(move |node| node::news::warn(node, text));
         }
 
         let files = LinkFiles { folder, id: link.id.clone() };
@@ -199,18 +198,18 @@ impl Command for Publish {
         if named.is_none() {
             destination.refuse_folder_that_is_away(&files.folder).await?;
         }
-        let _ = report_progress(progress_sender, "trying the web space", 0, 0, "nothing");
+        let _ = report_progress(call.progress, "trying the web space", 0, 0, "nothing");
         let turn = files.wait_for_turn().await?;
-        Box::pin(begin(node, &link, &album, &files, &turn, progress_sender)).await?;
+        Box::pin(begin(call.node, &link, &album, &files, &turn, call.progress)).await?;
         destination.renew_links(others).await;
         if let Some(key) = answers.key {
             key::remember(&files.folder, &link.place.address, key).await?;
         }
         let sent =
-            if waits { update(node, &files, &turn, Care::Changes, progress_sender).await } else { Ok(()) };
+            if waits { update(call.node, &files, &turn, Care::Changes, call.progress).await } else { Ok(()) };
         drop(turn);
-        if !progress_sender.is_closed() {
-            Box::pin(probe(node, &files)).await?;
+        if !call.progress.is_closed() {
+            Box::pin(probe(call.node, &files)).await?;
         }
         let Some(link) = files.link().await? else {
             return Err(Failure::new(
@@ -239,8 +238,14 @@ impl Command for Publish {
 
 impl Publish {
     /// Checks the request. Also returns the album's name.
-    async fn into_link(self, node: &Handle, destination: Destination) -> Result<(Link, String)> {
-        let Publish { album, chosen, password, originals, names, seconds, label, select, .. } = self;
+    async fn into_link(
+        self,
+        album_label: Option<String>,
+        node: &Handle,
+        destination: Destination,
+    ) -> Result<(Link, String)> {
+        let Publish { chosen, password, originals, names, seconds, label, select, .. } = self;
+        let album = album_label;
         let select = SelectFlags { stacks: true, ..select };
         let look = move |node: &Snapshot| {
             let shown = AlbumToShow::find(node, album.as_deref())?;

@@ -16,8 +16,6 @@ const ID_DIGITS: usize = 16;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ViewLink {
-    /// Needed only without `id`.
-    pub album: Option<String>,
     /// A published link of this computer. `None` stands for a link to the whole album, without originals and names.
     pub id: Option<String>,
 }
@@ -70,23 +68,24 @@ impl Command for ViewLink {
     const ONLY_LOOKS: bool = true;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("view-link", |page| {
-        Ok(ViewLink { album: page.album()?, id: page.get("id")? }.into())
+        Ok(ViewLink { id: page.get("id")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = VisitorView;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let link = match &self.id {
-            Some(id) => Some(Arc::new(LinkFiles::find_live(node, id).await?.1)),
+            Some(id) => Some(Arc::new(LinkFiles::find_live(call.node, id).await?.1)),
             None => None,
         };
-        let label = link.as_ref().map(|link| link.album.clone()).or(self.album);
-        let album = node.with(move |node| node.album_id(label.as_deref())).await??;
+        let label = link.as_ref().map(|link| link.album.clone()).or(call.album);
+        let album = call.node.with(move |node| node.album_id(label.as_deref())).await??;
 
         let mut photos = Vec::new();
         let take = |photo: OutgoingPhoto| photos.extend(VisitorPhoto::of(&photo));
         let Outgoing { heading, withheld, problem } =
-            Outgoing::read(node, album, link.as_ref(), progress_sender, take).await?;
+            Outgoing::read(call.node, album, link.as_ref(), call.progress, take).await?;
 
         Ok(VisitorView {
             album: heading.album,

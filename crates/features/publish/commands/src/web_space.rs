@@ -152,15 +152,16 @@ impl Command for ManageWebSpace {
         .with_details(),
     ];
 
+    type Scope = OfHome;
     type Reply = WebSpaceReport;
 
     fn only_looks(&self) -> bool {
         matches!(self.deed, WebSpaceDeed::Show { .. })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let ManageWebSpace { deed, sending_test } = self;
-        let folder = folder_of(node).await?;
+        let folder = folder_of(call.node).await?;
         let mut sending = None;
 
         let report = match deed {
@@ -168,12 +169,12 @@ impl Command for ManageWebSpace {
                 let grant = Grant { chosen, ..Grant::default() };
                 let plan = album.is_some().then(|| Plan { album, select: SelectFlags::default(), grant });
                 match Destination::remembered(&folder).await? {
-                    Some(destination) => describe(node, &folder, &destination, plan, None).await?,
+                    Some(destination) => describe(call.node, &folder, &destination, plan, None).await?,
                     None => WebSpaceReport::default(),
                 }
             }
             WebSpaceDeed::Test(Some(named)) => {
-                let report = test(node, &folder, &named).await?;
+                let report = test(call.node, &folder, &named).await?;
                 sending = Box::pin(try_sending(sending_test, &folder, &named)).await;
                 report
             }
@@ -181,7 +182,7 @@ impl Command for ManageWebSpace {
                 let destination = Destination::required(&folder).await?;
                 destination.refuse_folder_that_is_away(&folder).await?;
 
-                let report = test(node, &folder, &destination).await?;
+                let report = test(call.node, &folder, &destination).await?;
                 sending = Box::pin(try_sending(sending_test, &folder, &destination)).await;
                 report
             }
@@ -194,7 +195,7 @@ impl Command for ManageWebSpace {
                 }
             }
             WebSpaceDeed::Remember(destination) => {
-                let report = test(node, &folder, &destination).await?;
+                let report = test(call.node, &folder, &destination).await?;
 
                 // A folder may still have to be uploaded, and many routers do not let a computer reach its own public address.
                 let is_certain =
@@ -219,7 +220,7 @@ impl Command for ManageWebSpace {
             WebSpaceDeed::RememberAnswerKey(key) => {
                 let destination = Destination::required(&folder).await?;
                 Box::pin(key::try_and_remember(&folder, &destination, key)).await?;
-                describe(node, &folder, &destination, None, None).await?
+                describe(call.node, &folder, &destination, None, None).await?
             }
             WebSpaceDeed::Forget => {
                 key::forget(&folder).await?;

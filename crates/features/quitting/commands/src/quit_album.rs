@@ -43,13 +43,12 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = albums_commands::albums::named_album(&self.name, context)?;
-        Ok(DoorTask::Ask(QuitAlbum { album, consent: Consent::Ask }.into()))
+        Ok(DoorTask::Ask(QuitAlbum { consent: Consent::Ask }.in_album(album).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct QuitAlbum {
-    pub album: Option<String>,
     pub consent: Consent,
 }
 
@@ -105,41 +104,38 @@ impl Command for QuitAlbum {
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("quit-album", |page| {
-        Ok(QuitAlbum { album: page.album()?, consent: page.get("consent")? }.into())
+        Ok(QuitAlbum { consent: page.get("consent")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = QuitReport;
 
     fn agree(&mut self) {
         self.consent = Consent::All;
     }
 
-    fn album(&self) -> Option<&str> {
-        self.album.as_deref()
-    }
-
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // The heir may have taken the album on while this computer was off.
-        let label = self.album.clone();
+        let label = call.album.clone();
         let handed_over = move |node: &mut Node| {
             node.album(label.as_deref()).ok().filter(|album| album.heir().is_some()).map(Album::id)
         };
-        if let Some(id) = node.with(handed_over).await? {
-            Box::pin(succession_commands::exchange::hear_about(node, vec![id])).await?;
+        if let Some(id) = call.node.with(handed_over).await? {
+            Box::pin(succession_commands::exchange::hear_about(call.node, vec![id])).await?;
         }
 
-        let (id, is_shared) = find_album(node, self.album).await?;
+        let (id, is_shared) = find_album(call.node, call.album).await?;
         if is_shared && !matches!(self.consent, Consent::Quit { .. }) {
-            let sync = Sync { album: Some(id.hex()), timeout_ms: SYNC_MS, quiet: true, one_copy: false };
-            Box::pin(sync.run(node, progress_sender)).await?;
+            let sync = Sync { timeout_ms: SYNC_MS, quiet: true, one_copy: false }.in_album(Some(id.hex()));
+            Box::pin(sync.run(call.node, call.progress)).await?;
         }
         // Later lists tell whether the quit was confirmed.
-        refresh_album_list(node).await?;
-        node.vaults().loaded_for(id).await?;
-        let question = node.read_snapshot(move |node| QuitQuestion::about(node, id)).await?;
+        refresh_album_list(call.node).await?;
+        call.node.vaults().loaded_for(id).await?;
+        let question = call.node.read_snapshot(move |node| QuitQuestion::about(node, id)).await?;
         match self.consent {
             Consent::Ask => {
-                let only_here = OnlyHere::read(node, id).await?;
+                let only_here = OnlyHere::read(call.node, id).await?;
                 return Err(QuitQuestion { only_here, ..question }.into_failure());
             }
             consent if !consent.covers(&question.consent()) => {
@@ -150,15 +146,15 @@ impl Command for QuitAlbum {
         }
 
         // With the turn it is this command that quits the album's archives, and can tell what they have set aside.
-        let turn = node.successions().turn().await;
-        let mut quit = node::albums::quit_with_progress(node, id, progress_sender).await?;
-        for of_archive in node::succession::quit_archives(node).await? {
+        let turn = call.node.successions().turn().await;
+        let mut quit = node::albums::quit_with_progress(call.node, id, call.progress).await?;
+        for of_archive in node::succession::quit_archives(call.node).await? {
             quit.bytes += of_archive.bytes;
             quit.set_aside.extend(of_archive.set_aside);
         }
         drop(turn);
 
-        for vault in node.vaults().of(id).into_iter().filter(|_| !quit.is_finished) {
+        for vault in call.node.vaults().of(id).into_iter().filter(|_| !quit.is_finished) {
             // One that is away gets the quit line at a later visit.
             let _ = vault.write_changes().await;
         }
@@ -324,7 +320,7 @@ impl QuitQuestion {
         let offer = self.only_here.offer(&self.album);
         failure.hint.extend(offer.lines().map(|line| format!("; {line}")));
 
-        let confirmed = QuitAlbum { album: Some(self.album_id.clone()), consent: self.consent() };
+        let confirmed = QuitAlbum { consent: self.consent() }.in_album(Some(self.album_id.clone()));
         let otherwise = Otherwise::Stop("nothing was changed".to_owned());
         Question::about(self, "Quit the album?", confirmed, otherwise).attached_to(failure)
     }

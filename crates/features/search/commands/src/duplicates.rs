@@ -33,8 +33,6 @@ use commands_core::selection::select::{SelectFlags, stack_remark};
   calotype duplicates --all-albums
   /duplicates sunset.jpg")]
 pub struct Duplicates {
-    #[arg(skip)]
-    pub album: Option<String>,
     #[command(flatten)]
     #[serde(skip)]
     pub all: AllAlbumsFlag,
@@ -51,9 +49,9 @@ const LINES_PER_GROUP: usize = 3;
 impl Typed for Duplicates {
     arguments_are!([Many(Image)]);
 
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = self.all.label(context);
-        Ok(DoorTask::Ask(self.into()))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.all.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
     }
 }
 
@@ -89,9 +87,10 @@ impl Command for Duplicates {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("duplicates", |page| {
         let select = SelectFlags { limit: page.limit(50)?, twins: true, ..SelectFlags::default() };
-        Ok(Duplicates { album: page.album()?, select, ..Duplicates::default() }.into())
+        Ok(Duplicates { select, ..Duplicates::default() }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = DuplicateGroups;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -103,11 +102,11 @@ impl Command for Duplicates {
         Some(Self { select: self.select.next_page(page.groups.len(), page.total)?, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let meant = Meant::by(node, self.album).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let meant = Meant::by(call.node, call.album).await?;
         let which = ImageChoice { names: self.names, select: self.select };
-        let choice = meant.read(node, move |shelf| GroupChoice::on_shelf(shelf, which)).await?;
-        let found = duplicates::find(node, meant.scope.clone(), progress_sender).await?;
+        let choice = meant.read(call.node, move |shelf| GroupChoice::on_shelf(shelf, which)).await?;
+        let found = duplicates::find(call.node, meant.scope.clone(), call.progress).await?;
         let read_groups = move |shelf: &Shelf<'_>| {
             let mut matching = choice.matching_on_shelf(shelf, &found.groups)?;
             let only_twins = matching.extract_if(.., |group| group.len() < 2).count();
@@ -127,7 +126,7 @@ impl Command for Duplicates {
                 undecided: undecided::pairs(&shelf.albums, &found),
             })
         };
-        meant.read(node, read_groups).await
+        meant.read(call.node, read_groups).await
     }
 }
 

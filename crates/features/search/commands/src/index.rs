@@ -55,22 +55,20 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let index = Index {
-            album: if self.faces { context.album() } else { context.album_flag() },
             download: false,
             models: self.models.map(|folder| paths::resolve_path(&folder, context)).transpose()?,
             remove_model: self.remove_model,
             route: Route::own(),
             faces: self.faces,
             off: self.off,
-        };
+        }
+        .in_album(if self.faces { context.album() } else { context.album_flag() });
         Ok(DoorTask::Ask(index.into()))
     }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Index {
-    /// `None`: all albums, or with `faces` the current one.
-    pub album: Option<String>,
     /// Whether the user has agreed to a download.
     pub download: bool,
     /// A folder with the model's files.
@@ -137,42 +135,43 @@ impl Command for Index {
 
     const FROM_PAGE: &[PageRule] = &[
         PageRule::at_home("index", |page| {
-            Ok(Index { album: page.album()?, download: page.get("download")?, ..Index::default() }.into())
+            Ok(Index { download: page.get("download")?, ..Index::default() }.in_album(page.album()?).into())
         }),
         PageRule::at_home("index-faces", |page| {
             let (download, off) = (page.get("download")?, page.get("off")?);
-            Ok(Index { album: page.album()?, download, faces: true, off, ..Index::default() }.into())
+            Ok(Index { download, faces: true, off, ..Index::default() }.in_album(page.album()?).into())
         }),
     ];
 
+    type Scope = OfAlbum;
     type Reply = IndexReply;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if self.faces {
-            return Box::pin(index_faces::run(self, node, progress_sender)).await;
+            return Box::pin(index_faces::run(self, call)).await;
         }
 
-        let model = content::model(node);
+        let model = content::model(call.node);
         let mut report = IndexReport { model: model.id().to_owned(), ..IndexReport::default() };
         if self.remove_model {
             report.freed_bytes = remove_model(model.files()).await?;
             return Ok(report.into());
         }
         // Before the download, so that a misspelt album costs none.
-        let label = self.album.clone();
-        let albums = node.with(move |node| choose_albums(node, label.as_deref())).await??;
+        let label = call.album.clone();
+        let albums = call.node.with(move |node| choose_albums(node, label.as_deref())).await??;
         // Before the question, since places and duplicates need no model.
-        index::retry_failed(node).await?;
-        self.require_agreement(model.files(), |download| download)?;
-        report.downloaded_bytes = self.install(model.files(), progress_sender).await?;
+        index::retry_failed(call.node).await?;
+        self.require_agreement(call.album, model.files(), |download| download)?;
+        report.downloaded_bytes = self.install(model.files(), call.progress).await?;
         report.has_model = model.files().is_installed();
         if report.has_model {
             for (id, album) in albums {
-                let Coverage { indexed, failed, of, .. } = update_album(node, id, progress_sender).await?;
+                let Coverage { indexed, failed, of, .. } = update_album(call.node, id, call.progress).await?;
                 report.albums.push(IndexedAlbum { album, indexed, failed, of });
             }
         }
-        Ok(IndexReport { stopped: progress_sender.is_closed(), ..report }.into())
+        Ok(IndexReport { stopped: call.progress.is_closed(), ..report }.into())
     }
 }
 
@@ -180,6 +179,7 @@ impl Index {
     /// Fails with a question if this would download the model, and the user has not agreed. `describe` makes the question's facts.
     pub(super) fn require_agreement<Facts: ReplyType>(
         &self,
+        album: Option<String>,
         model: &Files,
         describe: fn(IndexQuestion) -> Facts,
     ) -> Result<()> {
@@ -194,7 +194,7 @@ impl Index {
         let hint = "agree with --yes, or name a folder with the model by --models";
 
         let facts = describe(IndexQuestion { bytes, source, folder: model.folder().display().to_string() });
-        let confirmed = Index { download: true, ..self.clone() };
+        let confirmed = Index { download: true, ..self.clone() }.in_album(album);
         let stop = Otherwise::Stop("nothing was downloaded".to_owned());
         let question = Question::about(facts, "Download it?", confirmed, stop);
         Err(question.attached_to(Failure::new(Code::Usage, message, hint)))

@@ -21,17 +21,15 @@ use commands_core::selection::entries::heads;
   calotype places --json
   /places")]
 pub struct Places {
-    #[arg(skip)]
-    pub album: Option<String>,
     #[command(flatten)]
     #[serde(skip)]
     pub all: AllAlbumsFlag,
 }
 
 impl Typed for Places {
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = self.all.label(context);
-        Ok(DoorTask::Ask(self.into()))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.all.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
     }
 }
 
@@ -60,12 +58,13 @@ impl Command for Places {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfAlbum;
     type Reply = PlaceList;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let meant = Meant::by(node, self.album).await?;
-        let album = meant.read(node, |shelf| Ok(shelf.name())).await?;
-        let (atlas, waiting) = read_atlas(node, &meant, progress_sender).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let meant = Meant::by(call.node, call.album).await?;
+        let album = meant.read(call.node, |shelf| Ok(shelf.name())).await?;
+        let (atlas, waiting) = read_atlas(call.node, &meant, call.progress).await?;
         let count = |it: places::PlaceCount| PlaceCount {
             town: it.place.town,
             country: it.place.country,

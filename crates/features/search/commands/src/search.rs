@@ -33,8 +33,6 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
   /search july 2024 --by bob --min-rating 4
   /search bicycle --more")]
 pub struct Search {
-    #[arg(skip)]
-    pub album: Option<String>,
     #[command(flatten)]
     #[serde(skip)]
     pub all: AllAlbumsFlag,
@@ -59,8 +57,8 @@ impl Typed for Search {
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         self.words = dashed_words::restore(self.words);
         search_index::words::parse(&self.words.join(" "))?;
-        self.album = self.all.label(context);
-        Ok(DoorTask::Ask(self.into()))
+        let album = self.all.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
     }
 }
 
@@ -72,6 +70,7 @@ impl Command for Search {
 
     selects_by!(select);
 
+    type Scope = OfAlbum;
     type Reply = FoundImages;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -82,17 +81,18 @@ impl Command for Search {
         Some(Self { select: found::next_page(&self.select, reply)?, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { mut album, mut words, more, words_only, select, .. } = self;
-        if let Some((position, id)) = attached_album(node, &words).await? {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { mut words, more, words_only, select, .. } = self;
+        let mut album = call.album;
+        if let Some((position, id)) = attached_album(call.node, &words).await? {
             words.remove(position);
             album = Some(id.hex());
         }
 
-        let meant = Meant::by(node, album).await?;
+        let meant = Meant::by(call.node, album).await?;
         let query = Query { text: words.join(" "), more, words_only };
-        let ranking = ranking::search(node, &meant, &query, progress_sender).await?;
-        found::select_page(node, &meant, ranking, select).await
+        let ranking = ranking::search(call.node, &meant, &query, call.progress).await?;
+        found::select_page(call.node, &meant, ranking, select).await
     }
 }
 

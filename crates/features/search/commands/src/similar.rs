@@ -18,8 +18,6 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
   calotype similar sunset.jpg --json
   /similar sunset.jpg --more --taken 2024")]
 pub struct Similar {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of the image
     #[arg(value_name = "NAME")]
     pub image: String,
@@ -37,9 +35,8 @@ pub struct Similar {
 impl Typed for Similar {
     arguments_are!([One(Image)]);
 
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
-        Ok(DoorTask::Ask(self.into()))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Ask(self.in_album(context.album()).into()))
     }
 }
 
@@ -52,6 +49,7 @@ impl Command for Similar {
 
     selects_by!(select);
 
+    type Scope = OfAlbum;
     type Reply = FoundImages;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -62,15 +60,16 @@ impl Command for Similar {
         Some(Self { select: found::next_page(&self.select, reply)?, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, image, more, select, .. } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { image, more, select, .. } = self;
+        let album = call.album;
         let find_image = move |node: &Snapshot| {
             let album = node.album(album.as_deref())?;
             Ok::<_, Failure>((Meant::from(album.id()), image_named(album, &image)?))
         };
-        let (meant, view) = node.read_snapshot(find_image).await??;
-        let ranking = ranking::similar(node, &meant, view.image.hash, more, progress_sender).await?;
-        let page = found::select_page(node, &meant, ranking, select).await?;
+        let (meant, view) = call.node.read_snapshot(find_image).await??;
+        let ranking = ranking::similar(call.node, &meant, view.image.hash, more, call.progress).await?;
+        let page = found::select_page(call.node, &meant, ranking, select).await?;
         Ok(FoundImages { like: Some(view.name), ..page })
     }
 }

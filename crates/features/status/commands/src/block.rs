@@ -29,11 +29,12 @@ impl Command for Block {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const NEEDS_FIRST_SYNC: bool = false;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let peer = self.peer;
-        blocked::set_blocked(node, peer.clone(), true).await?;
+        blocked::set_blocked(call.node, peer.clone(), true).await?;
         reply_done(format!(
             "{peer} is blocked: this computer does not connect with them until you unblock {peer}"
         ))
@@ -53,13 +54,14 @@ impl Command for BlockAccount {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let no_id = || Failure::new(Code::Usage, format!("{:?} is not the id of a user", self.user), "");
         let user = UserId::from_hex(&self.user).ok_or_else(no_id)?;
 
-        blocked::set_account_blocked(node, user, self.is_blocked).await?;
+        blocked::set_account_blocked(call.node, user, self.is_blocked).await?;
         reply_done(if self.is_blocked { "blocked" } else { "unblocked" })
     }
 }

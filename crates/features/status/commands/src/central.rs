@@ -135,9 +135,10 @@ impl Command for TrustCentral {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
+    type Scope = OfHome;
     type Reply = TrustedCentral;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let usage_failure = |message: String| {
             let hint =
                 "`calotype central words` on the server's computer shows them: six words, in their order";
@@ -150,7 +151,7 @@ impl Command for TrustCentral {
                 "the key of a central server has six words, and these are {word_count}"
             )));
         }
-        let address = match node.with(|node| node.config.central.clone()).await? {
+        let address = match call.node.with(|node| node.config.central.clone()).await? {
             CentralChoice::Address(address) => address,
             CentralChoice::Embedded { dir } => {
                 let message = format!(
@@ -179,12 +180,12 @@ impl Command for TrustCentral {
             node.central.request_connection();
             changed
         };
-        let changed = node.with(pin).await?;
+        let changed = call.node.with(pin).await?;
         Ok(TrustedCentral {
             address,
             words: typed_words,
             changed,
-            connected: central::wait_for_client(node, CENTRAL_WAIT).await.is_ok(),
+            connected: central::wait_for_client(call.node, CENTRAL_WAIT).await.is_ok(),
         })
     }
 }

@@ -13,7 +13,6 @@ const NAMES_MAX: usize = 1_000;
 /// Asks for names that begin with a text; capital and small letters are the same.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Names {
-    pub album: Option<String>,
     pub kind: NameKind,
     /// What was typed of the name so far.
     pub begin: String,
@@ -45,13 +44,14 @@ impl Command for Names {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfAlbum;
     type Reply = NameList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let begin = self.begin.to_lowercase();
         let mut names = match self.kind {
-            NameKind::Place => place_names(node, self.album).await?,
-            _ => node.read_snapshot(move |node| self.album_names(node)).await??,
+            NameKind::Place => place_names(call.node, call.album).await?,
+            _ => call.node.read_snapshot(move |node| self.album_names(call.album.as_deref(), node)).await??,
         };
         names.retain(|name| name.to_lowercase().starts_with(&begin));
         let names = limit_names(names, NAMES_MAX);
@@ -60,8 +60,8 @@ impl Command for Names {
 }
 
 impl Names {
-    fn album_names(&self, node: &Snapshot) -> Result<Vec<String>> {
-        let album = || node.album(self.album.as_deref());
+    fn album_names(&self, album_label: Option<&str>, node: &Snapshot) -> Result<Vec<String>> {
+        let album = || node.album(album_label);
         Ok(match self.kind {
             NameKind::Image => {
                 let hidden = LaterTwins::of(album()?);

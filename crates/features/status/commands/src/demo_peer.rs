@@ -21,9 +21,10 @@ impl Command for LoseGossip {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         refuse_outside_demo()?;
 
         let set_loss = move |node: &mut Node| {
@@ -33,7 +34,7 @@ impl Command for LoseGossip {
                 node.engine.repair_losses(now);
             }
         };
-        node.with(set_loss).await?;
+        call.node.with(set_loss).await?;
         reply_done("the loss is set")
     }
 }
@@ -48,9 +49,10 @@ impl Command for RateInBurst {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         refuse_outside_demo()?;
 
         let write_ratings = |node: &mut Node| -> Result<Option<Durable>> {
@@ -65,7 +67,7 @@ impl Command for RateInBurst {
             }
             Ok(last_durable)
         };
-        wait_until_stored(node.with(write_ratings).await??).await?;
+        wait_until_stored(call.node.with(write_ratings).await??).await?;
         reply_done("rated")
     }
 }

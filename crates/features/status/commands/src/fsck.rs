@@ -61,12 +61,13 @@ impl Command for CheckHome {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = CheckedHome;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let missing = node::integrity::missing::in_running_home(node).await;
-        let rescue = Box::pin(node::integrity::rescue::in_running_home(node)).await;
-        let report = node::integrity::fsck::check_running(node, progress_sender).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let missing = node::integrity::missing::in_running_home(call.node).await;
+        let rescue = Box::pin(node::integrity::rescue::in_running_home(call.node)).await;
+        let report = node::integrity::fsck::check_running(call.node, call.progress).await?;
 
         // If the albums cannot be read because the database is damaged, the report says so better.
         let is_database_sound =

@@ -51,7 +51,6 @@ impl WordMeaning {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LookUpWords {
-    pub album: Option<String>,
     pub texts: BTreeSet<String>,
 }
 
@@ -69,10 +68,11 @@ impl Command for LookUpWords {
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfAlbum;
     type Reply = WordMeanings;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.read_snapshot(move |node| find_meanings(node, self.album.as_deref(), &self.texts)).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        call.node.read_snapshot(move |node| find_meanings(node, call.album.as_deref(), &self.texts)).await
     }
 }
 

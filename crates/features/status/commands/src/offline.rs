@@ -42,22 +42,23 @@ impl Command for Offline {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const NEEDS_FIRST_SYNC: bool = false;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        if !node.with(|node| node.signed_in).await? {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        if !call.node.with(|node| node.signed_in).await? {
             return Err(Failure::new(Code::Auth, "nobody is logged in, so nothing syncs", "\0/login NAME"));
         }
-        if node.is_offline() {
+        if call.node.is_offline() {
             return reply_done("this peer is offline already");
         }
 
-        let marks = node.read_snapshot(marks_now).await?;
-        node.commit(OFFLINE_SINCE.set(&marks)).await?;
-        node.set_offline(true).await?;
+        let marks = call.node.read_snapshot(marks_now).await?;
+        call.node.commit(OFFLINE_SINCE.set(&marks)).await?;
+        call.node.set_offline(true).await?;
 
         // The next edit must not slip out over a link that is still closing.
-        while node.is_offline() && node.with(|node| node.engine.linked().next().is_some()).await? {
+        while call.node.is_offline() && call.node.with(|node| node.engine.linked().next().is_some()).await? {
             tokio::time::sleep(POLL_INTERVAL).await;
         }
 

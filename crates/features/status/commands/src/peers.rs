@@ -91,24 +91,25 @@ impl Command for Peers {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = PeerList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let deadline = Instant::now() + COMPARE_WAIT;
-        node.with(start_comparing_albums).await?;
-        while Instant::now() < deadline && !node.with(|node| are_all_equal(node)).await? {
+        call.node.with(start_comparing_albums).await?;
+        while Instant::now() < deadline && !call.node.with(|node| are_all_equal(node)).await? {
             sleep(POLL_INTERVAL).await;
         }
-        let peers = node.with(|node| peer_entries(node)).await?;
+        let peers = call.node.with(|node| peer_entries(node)).await?;
 
-        let versions = node.read_snapshot(node::account::program_versions::of_devices).await?;
+        let versions = call.node.read_snapshot(node::account::program_versions::of_devices).await?;
         let version_of = |peer: &PeerEntry| {
             let version = versions.get(&PublicKey::from_hex(&peer.device)?)?;
             Some((peer.device.clone(), version.clone()))
         };
         let program_versions = peers.iter().filter_map(version_of).collect();
 
-        Ok(PeerList { peers, offline: node.is_offline(), program_versions })
+        Ok(PeerList { peers, offline: call.node.is_offline(), program_versions })
     }
 }
 

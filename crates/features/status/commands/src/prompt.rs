@@ -7,10 +7,7 @@ use crate::offline::with_offline_notice;
 use commands_core::prelude::*;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
-pub struct Prompt {
-    /// The prompt's album. `None` while it has not settled on one: the current album.
-    pub album: Option<String>,
-}
+pub struct Prompt {}
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct PromptFacts {
@@ -42,14 +39,15 @@ impl Command for Prompt {
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfAlbum;
     type Reply = PromptFacts;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let album_id = album_of_prompt(node, self.album).await?;
-        let offline = node.is_offline();
-        let fetching = match node.with(|node| node.engine.pending()).await? {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let album_id = album_of_prompt(call.node, call.album).await?;
+        let offline = call.node.is_offline();
+        let fetching = match call.node.with(|node| node.engine.pending()).await? {
             (0, _) => 0,
-            _ => node.read_snapshot(|node| node.engine.images_coming()).await?,
+            _ => call.node.read_snapshot(|node| node.engine.images_coming()).await?,
         };
         let read_facts = move |node: &mut Node| {
             let album = album_id.and_then(|id| node.engine.album(&id));
@@ -69,7 +67,7 @@ impl Command for Prompt {
                 offline,
             }
         };
-        node.with(read_facts).await
+        call.node.with(read_facts).await
     }
 }
 

@@ -57,12 +57,13 @@ impl Command for ReadReplicas {
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfHome;
     type Reply = Replicas;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let is_offline = node.is_offline();
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let is_offline = call.node.is_offline();
         let (replicas, writes) =
-            node.with(move |node| (read_replicas(node, is_offline), node.queued_writes())).await?;
+            call.node.with(move |node| (read_replicas(node, is_offline), node.queued_writes())).await?;
 
         // A change becomes news only when it is on the disk, and a story shows the news of a line before it goes on.
         let _ = writes.await;

@@ -20,16 +20,17 @@ impl Command for SendToVaults {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = SyncReport;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let albums: BTreeSet<AlbumId> = node.vaults().all().iter().map(|vault| vault.album()).collect();
-        let all = waiting::exchange_all(node, albums, Until::Sent, progress_sender).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let albums: BTreeSet<AlbumId> = call.node.vaults().all().iter().map(|vault| vault.album()).collect();
+        let all = waiting::exchange_all(call.node, albums, Until::Sent, call.progress).await?;
 
         // All vaults of one place fail alike, and one line says it.
         let mut named = BTreeSet::new();
         let mut failed: Vec<_> = all.into_values().flatten().filter(|vault| vault.error.is_some()).collect();
-        failed.extend(send_for_people(node, progress_sender).await?);
+        failed.extend(send_for_people(call.node, call.progress).await?);
         failed.retain(|vault| named.insert(vault.library.clone().or(vault.place.clone())));
 
         Ok(SyncReport { synced: failed.is_empty(), vaults: failed, ..SyncReport::default() })

@@ -15,11 +15,12 @@ impl Command for Shutdown {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const NEEDS_FIRST_SYNC: bool = false;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // Replies that are under way, such as this one, are still sent before the node's process ends.
-        node.send(Input::Stop);
+        call.node.send(Input::Stop);
         reply_done("the node ends")
     }
 }

@@ -60,8 +60,6 @@ const PUBLISH_WAIT: Duration = Duration::from_secs(60);
   calotype sync --one-copy --timeout 2h
   /sync")]
 pub struct Sync {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// How long to wait
     #[arg(long = "timeout", value_name = "TIME", default_value = "30s", value_parser = parse_duration_ms)]
     pub timeout_ms: u64,
@@ -143,7 +141,7 @@ impl MemberBehind {
 }
 
 impl Typed for Sync {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Sync {
@@ -152,33 +150,34 @@ impl Command for Sync {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const NEEDS_FIRST_SYNC: bool = false;
 
+    type Scope = OfAlbum;
     type Reply = SyncReply;
 
-    fn one_album(&self) -> Option<OneAlbum> {
+    fn album_use(&self) -> Option<AlbumUse> {
         // A quiet `sync` is the wait after an edit. A typed one reports on all albums.
-        self.quiet.then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::Edits })
+        self.quiet.then_some(AlbumUse::Edits)
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let quiet = self.quiet;
-        if quiet && node.is_offline() {
+        if quiet && call.node.is_offline() {
             return reply_done("nothing syncs while this peer is offline").map(SyncReply::Skipped);
         }
-        node.require_online()?;
+        call.node.require_online()?;
         if !quiet {
             let wait = Duration::from_millis(self.timeout_ms);
-            Box::pin(waiting::fetch_own_albums(node, wait, progress_sender)).await?;
+            Box::pin(waiting::fetch_own_albums(call.node, wait, call.progress)).await?;
         }
 
         // What has come may call for merged edits, or for turns that set versions upright. The sync is not over until those are sent too.
-        let mut outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
+        let mut outcome = Box::pin(self.clone().wait(call.album.clone(), call.node, call.progress)).await;
         // It may also be the news that the album goes on as another.
         let wait = Duration::from_millis(self.timeout_ms);
-        if Box::pin(catch_up(node, wait)).await? && !quiet && outcome.is_ok() {
-            outcome = Box::pin(self.clone().wait(node, progress_sender)).await;
+        if Box::pin(catch_up(call.node, wait)).await? && !quiet && outcome.is_ok() {
+            outcome = Box::pin(self.clone().wait(call.album.clone(), call.node, call.progress)).await;
         }
-        if !quiet && outcome.is_ok() && Box::pin(finish_sync(node, progress_sender)).await? {
-            outcome = Box::pin(self.wait(node, progress_sender)).await;
+        if !quiet && outcome.is_ok() && Box::pin(finish_sync(call.node, call.progress)).await? {
+            outcome = Box::pin(self.wait(call.album.clone(), call.node, call.progress)).await;
         }
 
         let (mut report, failure) = match outcome {
@@ -192,9 +191,9 @@ impl Command for Sync {
 
         // Asking the jobs takes all albums. After an edit in one, that is done only if a last report is bad.
         let is_any_job_troubled =
-            || node.jobs().list().iter().any(|(_, health)| health.state(clock_ms()) != JobState::Fine);
-        if !node.is_partly_loaded() || is_any_job_troubled() {
-            report.jobs = jobs::statuses(node).await?;
+            || call.node.jobs().list().iter().any(|(_, health)| health.state(clock_ms()) != JobState::Fine);
+        if !call.node.is_partly_loaded() || is_any_job_troubled() {
+            report.jobs = jobs::statuses(call.node).await?;
         }
         report.jobs.retain(|job| job.state != JobState::Fine);
 
@@ -205,15 +204,15 @@ impl Command for Sync {
         });
 
         // Nobody links with a revoked computer, which would look as if nobody were there to sync with.
-        let refusal = if quiet { None } else { rights::refuse_if_revoked(node).await.err() };
+        let refusal = if quiet { None } else { rights::refuse_if_revoked(call.node).await.err() };
         report.synced &= refusal.is_none();
         let failure = refusal.or(failure);
 
         // The sync after a change only warns of a job, since the change itself has succeeded.
         let failure = if quiet { failure } else { failure.or_else(|| attention_failure(&report.jobs)) };
         if !quiet {
-            report.missing_albums = AbsentAlbum::read_without_connecting(node).await?;
-            report.void_removals = node.with(|node| VoidRemoval::find(node, |_, _| true)).await?;
+            report.missing_albums = AbsentAlbum::read_without_connecting(call.node).await?;
+            report.void_removals = call.node.with(|node| VoidRemoval::find(node, |_, _| true)).await?;
         }
         match failure {
             Some(failure) => Err(failure.with_reply(report)),
@@ -231,8 +230,13 @@ fn attention_failure(statuses: &[JobStatus]) -> Option<Failure> {
 
 impl Sync {
     /// Waits for the members, vaults and links of one album.
-    async fn wait(self, node: &Handle, progress_sender: &ProgressSender) -> Result<SyncReply> {
-        let Self { album: album_label, timeout_ms, one_copy, quiet } = self;
+    async fn wait(
+        self,
+        album_label: Option<String>,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<SyncReply> {
+        let Self { timeout_ms, one_copy, quiet } = self;
         let deadline = Instant::now() + Duration::from_millis(timeout_ms);
         let start_comparing = move |node: &mut Node| {
             let id = node.album(album_label.as_deref())?.id();

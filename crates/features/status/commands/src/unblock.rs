@@ -25,10 +25,11 @@ impl Command for Unblock {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        blocked::set_blocked(node, self.peer.clone(), false).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        blocked::set_blocked(call.node, self.peer.clone(), false).await?;
         reply_done(format!("{} can connect again", self.peer))
     }
 }

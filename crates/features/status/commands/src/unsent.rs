@@ -40,18 +40,19 @@ impl Command for Unsent {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = UnsentImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
         let filter: ImageFilter = if self.only_new {
             |node, view| is_new(node, view) && may_be_unsent(node, view)
         } else {
             may_be_unsent
         };
-        let shared = node.with(|node| shared_albums(node)).await?;
+        let shared = call.node.with(|node| shared_albums(node)).await?;
         let mut deliveries: Vec<_> =
-            shared.into_iter().map(|(id, name)| (name, Delivery::new(node, id, filter))).collect();
+            shared.into_iter().map(|(id, name)| (name, Delivery::new(call.node, id, filter))).collect();
         loop {
             let (mut albums, mut may_change) = (Vec::new(), false);
             for (album, delivery) in &mut deliveries {
@@ -62,7 +63,7 @@ impl Command for Unsent {
                 albums.extend((images > 0).then(|| UnsentInAlbum { album: album.clone(), images }));
             }
             if !may_change || Instant::now() >= deadline {
-                return Ok(UnsentImages { albums, offline: node.is_offline() });
+                return Ok(UnsentImages { albums, offline: call.node.is_offline() });
             }
             sleep(POLL_INTERVAL).await;
         }

@@ -20,13 +20,14 @@ impl Command for Borrow {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let no_hash = || Failure::new(Code::Usage, "that is no hash", "give 64 hex digits");
         let blob = BlobHash::from_hex(&self.hash).ok_or_else(no_hash)?;
-        transfers::end_use(node, self.done.iter().filter_map(|hash| BlobHash::from_hex(hash)).collect());
-        transfers::require(node, blob, &self.name, progress_sender).await?;
+        transfers::end_use(call.node, self.done.iter().filter_map(|hash| BlobHash::from_hex(hash)).collect());
+        transfers::require(call.node, blob, &self.name, call.progress).await?;
         reply_done(format!("{} is here", self.name))
     }
 }

@@ -166,18 +166,19 @@ impl Command for DeleteSetAside {
         Ok(DeleteSetAside { folder: Some(page.get("folder")?), is_confirmed: true }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = DeletedSetAside;
 
     fn agree(&mut self) {
         self.is_confirmed = true;
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // What an album shows must not go with the rest.
-        Box::pin(node::keep::aside::take_back(node)).await?;
+        Box::pin(node::keep::aside::take_back(call.node)).await?;
 
-        let kept_for = kept_for_others(node).await?;
-        let aside = node.blobs.aside();
+        let kept_for = kept_for_others(call.node).await?;
+        let aside = call.node.blobs.aside();
         blocking(move || self.delete_in(&aside, &kept_for)).await
     }
 }

@@ -31,8 +31,6 @@ use commands_core::selection::select::SelectFlags;
   calotype free-space --all-albums
   /freeSpace video.mp4")]
 pub struct FreeSpace {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Names of images, or patterns (default: all images)
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
@@ -78,22 +76,22 @@ pub struct FreedSpace {
 impl Typed for FreeSpace {
     arguments_are!([Many(Image)].deleting());
 
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() };
-        Ok(DoorTask::Ask(self.into()))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() };
+        Ok(DoorTask::Ask(self.in_album(album).into()))
     }
 }
 
 impl FreeSpace {
     /// The question about the user's own originals with these names.
-    fn question(self, names: &[String], consent: Consent) -> Question {
+    fn question(self, album: Option<String>, names: &[String], consent: Consent) -> Question {
         let text = format!(
             "Only one other member has a copy of {} that you added: {}\n\
              If that member removes you or loses the files, you cannot get them back.\n",
             human::count(names.len() as u64, "original", "originals"),
             human::list_names(names, 10)
         );
-        let confirmed = FreeSpace { own_originals: OwnOriginals::Free(consent), ..self };
+        let confirmed = FreeSpace { own_originals: OwnOriginals::Free(consent), ..self }.in_album(album);
         let otherwise = Otherwise::Stop("nothing was freed".to_owned());
         Question::new(text, "Leave your own originals to one other member?", confirmed, otherwise)
     }
@@ -156,29 +154,30 @@ impl Command for FreeSpace {
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("free-space", |page| {
         Ok(FreeSpace {
             all_albums: false,
-            album: page.album()?,
             names: Vec::new(),
             select: page.if_chosen(PageInput::select)?.unwrap_or_default(),
             own_originals: OwnOriginals::Keep,
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = FreedSpace;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let meant = Meant::by(node, self.album.clone()).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let meant = Meant::by(call.node, call.album.clone()).await?;
         let request = self.clone();
         let find = move |shelf: &Shelf<'_>| {
             let name = shelf.single().map_or("all albums", Album::name).to_owned();
             Ok((name, request.chosen_images(shelf)?))
         };
-        let (album, images) = meant.read(node, find).await?;
+        let (album, images) = meant.read(call.node, find).await?;
 
         let files: BTreeSet<BlobHash> = images.iter().map(|(_, blob)| *blob).collect();
-        let mut rule = node.with(|node| keep::limits(node).proof_rule()).await?;
+        let mut rule = call.node.with(|node| keep::limits(node).proof_rule()).await?;
         if self.own_originals != OwnOriginals::Keep && !rule.trusts_one_person {
-            let at_stake = keep::left_to_one_person(node, files.clone(), rule).await?;
+            let at_stake = keep::left_to_one_person(call.node, files.clone(), rule).await?;
             let needed = Consent::to(&at_stake);
             rule.trusts_one_person =
                 matches!(&self.own_originals, OwnOriginals::Free(given) if given.covers(&needed));
@@ -186,14 +185,14 @@ impl Command for FreeSpace {
             if !at_stake.is_empty() && !rule.trusts_one_person {
                 let named = images.into_iter().filter(|(_, blob)| at_stake.contains(blob));
                 let names: Vec<String> = named.map(|(name, _)| name).collect();
-                return Err(self.question(&names, needed).into());
+                return Err(self.question(call.album, &names, needed).into());
             }
         }
 
-        let (earlier_edits, bytes_of_edits) = keep::free_replaced_edits(node, files.clone()).await?;
-        let (freed, reasons) = keep::free_with_reasons(node, files, rule, progress_sender).await?;
+        let (earlier_edits, bytes_of_edits) = keep::free_replaced_edits(call.node, files.clone()).await?;
+        let (freed, reasons) = keep::free_with_reasons(call.node, files, rule, call.progress).await?;
         let refused = freed.refused.clone();
-        let is_stopped = progress_sender.is_closed();
+        let is_stopped = call.progress.is_closed();
         let report = move |node: &Snapshot| {
             let mut report = FreedSpace {
                 album,
@@ -222,7 +221,7 @@ impl Command for FreeSpace {
             }
             (report, keep::limits(node).copies)
         };
-        let (report, copies) = node.read_snapshot(report).await?;
+        let (report, copies) = call.node.read_snapshot(report).await?;
         if report.kept.is_empty() {
             return Ok(report);
         }
@@ -234,7 +233,7 @@ impl Command for FreeSpace {
 
         let refused_count = refused.len();
         let (albums, explained_count) =
-            node.read_snapshot(move |node: &Snapshot| albums_without_copy(node, &refused)).await?;
+            call.node.read_snapshot(move |node: &Snapshot| albums_without_copy(node, &refused)).await?;
         let albums = human::list_names(&albums, 3);
         let kept = human::list_names(&report.kept, 10);
 

@@ -27,8 +27,6 @@ use commands_core::selection::select::SelectFlags;
   calotype holders --copies 1
   /holders sunset.jpg")]
 pub struct Holders {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Names of images, or patterns (default: all images)
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
@@ -40,9 +38,8 @@ impl Typed for Holders {
     arguments_are!([Many(Image)]);
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
         self.select.by_computer = self.select.copies.is_some();
-        Ok(DoorTask::Ask(self.into()))
+        Ok(DoorTask::Ask(self.in_album(context.album()).into()))
     }
 }
 
@@ -146,14 +143,15 @@ impl Command for Holders {
         let by_computer = Option::is_some(&copies);
         let chosen = page.if_chosen(PageInput::select)?.unwrap_or_default();
         Ok(Holders {
-            album: page.album()?,
             names: Vec::new(),
             select: SelectFlags { copies, limit, offset, twins: true, by_computer, ..chosen },
         }
+        .in_album(page.album()?)
         .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = HolderList;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -164,10 +162,10 @@ impl Command for Holders {
         Some(Self { select: self.select.next_page(page.images.len(), page.total)?, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.vaults().loaded().await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        call.node.vaults().loaded().await?;
         let read = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let selected = match self.names.is_empty() {
                 true => self.select.find(node, album)?,
                 false => self.select.select_from(
@@ -241,7 +239,7 @@ impl Command for Holders {
                 recoverable,
             })
         };
-        node.read_snapshot(read).await?
+        call.node.read_snapshot(read).await?
     }
 }
 

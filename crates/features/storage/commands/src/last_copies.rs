@@ -199,28 +199,29 @@ impl Command for LastCopies {
         Ok(LastCopies { of, fetch: page.get("fetch")? }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = LastCopyList;
 
     fn access(&self) -> Access {
         if matches!(self.of, CutOff::Member { .. }) { Access::Paired } else { Self::ACCESS }
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let Self { of, fetch } = self;
         let album = match of.clone() {
             CutOff::Member { album, .. } if album.as_deref() != Some(ALL_ALBUMS) => {
-                Some(node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??)
+                Some(call.node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??)
             }
             _ => None,
         };
-        let unread_vaults = Box::pin(read_vaults(node, album)).await?;
+        let unread_vaults = Box::pin(read_vaults(call.node, album)).await?;
 
         let list = move |node: &Snapshot| of.list(node);
         if fetch {
-            let (_, files) = node.read_snapshot(list.clone()).await??;
-            pin_and_download(node, files, progress_sender).await?;
+            let (_, files) = call.node.read_snapshot(list.clone()).await??;
+            pin_and_download(call.node, files, call.progress).await?;
         }
-        Ok(LastCopyList { unread_vaults, ..node.read_snapshot(list).await??.0 })
+        Ok(LastCopyList { unread_vaults, ..call.node.read_snapshot(list).await??.0 })
     }
 }
 
@@ -240,7 +241,7 @@ pub async fn secure_last_copies(
     let is_first = matches!(consent, LastCopiesConsent::Ask | LastCopiesConsent::FetchAndGoOn);
     let fetch = matches!(consent, LastCopiesConsent::Fetch | LastCopiesConsent::FetchAndGoOn);
     let listing = LastCopies { of: who, fetch };
-    let list = match Box::pin(listing.run(node, progress_sender)).await {
+    let list = match Box::pin(listing.run(Call::of_home(node, progress_sender))).await {
         // A device may be known only to the central. The command itself reports a wrong name.
         Err(failure) if is_first && matches!(failure.code, Code::Usage | Code::NotFound) => return Ok(()),
         list => list?,

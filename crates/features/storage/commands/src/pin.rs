@@ -28,13 +28,12 @@ impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("\0/pin sunset.jpg")?;
-        Ok(DoorTask::Ask(Pin { album: context.album(), which, pinned: true }.into()))
+        Ok(DoorTask::Ask(Pin { which, pinned: true }.in_album(context.album()).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Pin {
-    pub album: Option<String>,
     pub which: ImageChoice,
     /// `false` takes the pins away.
     pub pinned: bool,
@@ -57,15 +56,16 @@ impl Command for Pin {
     completes_names_in!(which.names);
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("pin", |page| {
-        Ok(Pin { album: page.album()?, which: page.files()?, pinned: page.get_or("pinned", true)? }.into())
+        Ok(Pin { which: page.files()?, pinned: page.get_or("pinned", true)? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = PinnedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let pinned = self.pinned;
         let find = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let views = self.which.find(node, album)?;
             let sizes: BTreeMap<BlobHash, u64> =
                 views.iter().map(|it| (it.image.hash, it.image.size)).collect();
@@ -77,12 +77,12 @@ impl Command for Pin {
                 sizes,
             ))
         };
-        let (reply, sizes) = node.read_snapshot(find).await??;
+        let (reply, sizes) = call.node.read_snapshot(find).await??;
         let change = move |policy: &mut engine::Policy| match pinned {
             true => policy.pinned.extend(sizes.into_keys()),
             false => policy.pinned.retain(|blob| !sizes.contains_key(blob)),
         };
-        node::keep::change_policy(node, change).await?;
+        node::keep::change_policy(call.node, change).await?;
         Ok(reply)
     }
 }

@@ -72,7 +72,7 @@ impl Typed for Arguments {
             (Some(setting @ (StorageSetting::Trust | StorageSetting::Distrust)), _) => {
                 let trusted = setting == StorageSetting::Trust;
                 return Ok(DoorTask::Ask(
-                    vaults_commands::trust_vault::TrustVault { album, name: value, trusted }.into(),
+                    vaults_commands::trust_vault::TrustVault { name: value, trusted }.in_album(album).into(),
                 ));
             }
             (Some(StorageSetting::Limit), text) => Some(StorageChange::Limit(
@@ -87,13 +87,12 @@ impl Typed for Arguments {
                 _ => return Err(refuse("is no number of copies", "write a whole number from 1 to 9")),
             },
         };
-        Ok(DoorTask::Ask(Storage { album, set }.into()))
+        Ok(DoorTask::Ask(Storage { set }.in_album(album).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Storage {
-    pub album: Option<String>,
     pub set: Option<StorageChange>,
 }
 
@@ -206,13 +205,12 @@ impl Command for Storage {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("storage", |page| {
         let set = page.get::<Option<StorageChange>>("set")?.map(StorageChange::checked).transpose()?;
-        Ok(Storage {
-            album: if matches!(set, Some(StorageChange::Keep(_))) { page.album()? } else { None },
-            set,
-        }
-        .into())
+        Ok(Storage { set }
+            .in_album(if matches!(set, Some(StorageChange::Keep(_))) { page.album()? } else { None })
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = StorageUse;
 
     fn access(&self) -> Access {
@@ -223,12 +221,14 @@ impl Command for Storage {
         self.set.is_none()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let reply = self.run_for_this_home(node).await?;
-        let household = crate::household_room::measure(node).await?;
-        let kept_for = node::purge::keepers::kept_for_others(node).await?;
-        let unlisted_files = Some(node::storage::unlisted::count(node).await?).filter(|count| *count > 0);
-        let set_aside_from = SetAsideFolder::albums_of(node, &SetAsideFolder::all(node).await).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let reply = self.run_for_this_home(call.album.clone(), call.node).await?;
+        let household = crate::household_room::measure(call.node).await?;
+        let kept_for = node::purge::keepers::kept_for_others(call.node).await?;
+        let unlisted_files =
+            Some(node::storage::unlisted::count(call.node).await?).filter(|count| *count > 0);
+        let set_aside_from =
+            SetAsideFolder::albums_of(call.node, &SetAsideFolder::all(call.node).await).await?;
 
         Ok(StorageUse { household, kept_for, unlisted_files, set_aside_from, ..reply })
     }
@@ -236,7 +236,7 @@ impl Command for Storage {
 
 impl Storage {
     /// Without the other homes of the household, which a page neither waits for nor shows to a phone.
-    pub async fn run_for_this_home(self, node: &Handle) -> Result<StorageUse> {
+    pub async fn run_for_this_home(self, album_label: Option<String>, node: &Handle) -> Result<StorageUse> {
         match self.set {
             None => {}
             Some(StorageChange::Limit(bytes)) => {
@@ -251,7 +251,7 @@ impl Storage {
             }
             Some(StorageChange::Keep(kept)) => {
                 let mut ids = BTreeSet::<AlbumId>::new();
-                if self.album.as_deref() == Some(ALL_ALBUMS) {
+                if album_label.as_deref() == Some(ALL_ALBUMS) {
                     keep::later_albums::choose(node, kept == Kept::Previews).await?;
 
                     // After a recovery, albums are here before their history is. They are neither later albums nor in any scope.
@@ -262,7 +262,7 @@ impl Storage {
                     ids.extend(node.read_snapshot(find_awaited).await?);
                 }
 
-                let meant = Meant::by(node, self.album).await?;
+                let meant = Meant::by(node, album_label).await?;
                 ids.extend(meant.scope.albums().iter().copied());
                 let change = move |policy: &mut engine::Policy| {
                     policy.freed.retain(|(album, _)| !ids.contains(album));

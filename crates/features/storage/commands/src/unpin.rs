@@ -28,6 +28,6 @@ impl Typed for Unpin {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("\0/unpin sunset.jpg")?;
-        Ok(DoorTask::Ask(Pin { album: context.album(), which, pinned: false }.into()))
+        Ok(DoorTask::Ask(Pin { which, pinned: false }.in_album(context.album()).into()))
     }
 }

@@ -38,8 +38,6 @@ pub(crate) const WITHOUT: Space<AlbumId, BTreeSet<String>> =
   calotype continue-album --all-albums
   /continueAlbum --without dave")]
 pub struct ContinueAlbum {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Leave this member out; can be given several times
     #[arg(long, value_name = "USER")]
     pub without: Vec<String>,
@@ -89,37 +87,38 @@ impl Command for ContinueAlbum {
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("continue-album", |page| {
         let album = if page.get::<bool>("all_handed_over")? { None } else { page.album()? };
         let all_albums = page.get::<bool>("all_albums")? || album.is_none();
-        Ok(ContinueAlbum { album, without: page.get("without")?, all_albums }.into())
+        Ok(ContinueAlbum { without: page.get("without")?, all_albums }.in_album(album).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = ContinuedAlbums;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let request = self.clone();
-        let candidates = node.with(move |node| request.candidates(node)).await??;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (request, label) = (self.clone(), call.album.clone());
+        let candidates = call.node.with(move |node| request.candidates(label.as_deref(), node)).await??;
 
         // This is on the disk before any wait, since the user may type the command again without the flag.
         for id in candidates.iter().copied().filter(|_| !self.without.is_empty()) {
-            let mut names = node.with(move |node| unfinished_without(node, id)).await??;
+            let mut names = call.node.with(move |node| unfinished_without(node, id)).await??;
             names.extend(self.without.iter().cloned());
-            node.commit(WITHOUT.put(&id, &names)).await?;
+            call.node.commit(WITHOUT.put(&id, &names)).await?;
         }
 
         // A hand-over, a removal or the last photos may be waiting at a member or in a vault.
         for id in &candidates {
-            Box::pin(read_vaults(node, Some(*id))).await?;
+            Box::pin(read_vaults(call.node, Some(*id))).await?;
         }
-        Box::pin(exchange::hear_about(node, candidates.clone())).await?;
+        Box::pin(exchange::hear_about(call.node, candidates.clone())).await?;
 
         let to_choose_from = candidates.clone();
-        let (albums, without) = node.with(move |node| self.choose(node, to_choose_from)).await??;
+        let (albums, without) =
+            call.node.with(move |node| self.choose(call.album.as_deref(), node, to_choose_from)).await??;
         let total = albums.len() as u64;
         let mut reply = ContinuedAlbums::default();
 
         for (done, (old, name)) in (0..).zip(albums.clone()) {
-            let _ =
-                progress_sender.try_send(Progress::new(format!("continuing {name}"), done, total, "share"));
-            match Box::pin(continue_one(node, old, without.clone())).await {
+            let _ = call.progress.try_send(Progress::new(format!("continuing {name}"), done, total, "share"));
+            match Box::pin(continue_one(call.node, old, without.clone())).await {
                 Ok(continued) => reply.albums.push(continued),
                 Err(failure) if total == 1 => return Err(failure),
                 Err(failure) => reply.failed.push(crate::failure_text(&name, &failure)),
@@ -127,13 +126,15 @@ impl Command for ContinueAlbum {
         }
 
         if reply.failed.is_empty() {
-            node.with(move |node| candidates.iter().for_each(|id| node.queue(WITHOUT.delete(id)))).await?;
+            call.node
+                .with(move |node| candidates.iter().for_each(|id| node.queue(WITHOUT.delete(id))))
+                .await?;
         }
 
         let deadline = Instant::now() + FOLLOW_WAIT;
         for (old, _) in albums {
             while Instant::now() < deadline
-                && node.with(move |node| is_anybody_about_to_follow(node, old)).await?
+                && call.node.with(move |node| is_anybody_about_to_follow(node, old)).await?
             {
                 sleep(exchange::POLL_INTERVAL).await;
             }
@@ -148,16 +149,16 @@ type Chosen = (Vec<(AlbumId, String)>, BTreeSet<UserId>);
 impl Typed for ContinueAlbum {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = if self.all_albums { context.album_flag() } else { context.album() };
-        Ok(DoorTask::Ask(ContinueAlbum { album, ..self }.into()))
+        Ok(DoorTask::Ask(ContinueAlbum { ..self }.in_album(album).into()))
     }
 }
 
 impl ContinueAlbum {
     /// The old albums that the command may mean.
-    fn candidates(&self, node: &Snapshot) -> Result<Vec<AlbumId>> {
+    fn candidates(&self, album_label: Option<&str>, node: &Snapshot) -> Result<Vec<AlbumId>> {
         node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
         if !self.all_albums {
-            return Ok(vec![old_album(node, node.album(self.album.as_deref())?)?.id()]);
+            return Ok(vec![old_album(node, node.album(album_label)?)?.id()]);
         }
         Ok(albums_in_use(node)
             .into_iter()
@@ -166,10 +167,10 @@ impl ContinueAlbum {
             .collect())
     }
 
-    fn choose(&self, node: &Snapshot, candidates: Vec<AlbumId>) -> Result<Chosen> {
+    fn choose(&self, album_label: Option<&str>, node: &Snapshot, candidates: Vec<AlbumId>) -> Result<Chosen> {
         let mut albums: Vec<&Album> = candidates.iter().filter_map(|id| node.engine.album(id)).collect();
         if self.all_albums {
-            self.narrow_down(node, &mut albums)?;
+            self.narrow_down(album_label, node, &mut albums)?;
         }
         let Some(first) = albums.first() else {
             let hint = "\0/list shows your albums; one that is not entered needs \0/enterAlbum NAME first";
@@ -191,11 +192,16 @@ impl ContinueAlbum {
     }
 
     /// Somebody who inherits the family's albums does not mean those of a friend too.
-    fn narrow_down(&self, node: &Snapshot, albums: &mut Vec<&Album>) -> Result<()> {
+    fn narrow_down(
+        &self,
+        album_label: Option<&str>,
+        node: &Snapshot,
+        albums: &mut Vec<&Album>,
+    ) -> Result<()> {
         let is_handed_over = |album: &&Album| album.heir() == node.user();
         let owners: BTreeSet<UserId> = albums.iter().filter_map(|album| album.owner()).collect();
 
-        if let Some(label) = &self.album {
+        if let Some(label) = album_label {
             let owner = old_album(node, node.album(Some(label))?)?.owner();
             albums.retain(|album| album.owner() == owner);
         } else if albums.iter().any(is_handed_over) {

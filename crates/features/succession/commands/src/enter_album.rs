@@ -96,6 +96,7 @@ impl Command for EnterAlbum {
         Ok(EnterAlbum::new(page.album()?.unwrap_or_default()).into())
     })];
 
+    type Scope = OfHome;
     type Reply = EnterReply;
 
     fn agree(&mut self) {
@@ -107,12 +108,12 @@ impl Command for EnterAlbum {
         true
     }
 
-    fn album(&self) -> Option<&str> {
+    fn album_in_arguments(&self) -> Option<&str> {
         Some(&self.album)
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        crate::entering::enter(self, node).await.map(EnterReply::Entered)
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        crate::entering::enter(self, call.node).await.map(EnterReply::Entered)
     }
 }
 

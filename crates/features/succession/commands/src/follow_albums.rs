@@ -95,6 +95,7 @@ impl Command for FollowAlbums {
             .into())
     })];
 
+    type Scope = OfHome;
     type Reply = FollowReply;
 
     fn agree(&mut self) {
@@ -105,16 +106,16 @@ impl Command for FollowAlbums {
         true
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if self.all_albums {
-            let albums = node.with(|node| node.engine.albums().map(Album::id).collect()).await?;
-            Box::pin(exchange::hear_about(node, albums)).await?;
+            let albums = call.node.with(|node| node.engine.albums().map(Album::id).collect()).await?;
+            Box::pin(exchange::hear_about(call.node, albums)).await?;
         }
 
         let consent = self.consent.clone();
-        let albums = node.with(move |node| self.find(node)).await??;
-        wait_for_ops(node, albums.clone()).await?;
-        Box::pin(follow(node, albums, consent)).await.map(FollowReply::Followed)
+        let albums = call.node.with(move |node| self.find(node)).await??;
+        wait_for_ops(call.node, albums.clone()).await?;
+        Box::pin(follow(call.node, albums, consent)).await.map(FollowReply::Followed)
     }
 }
 

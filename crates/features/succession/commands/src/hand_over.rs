@@ -11,7 +11,6 @@ use commands_core::prelude::*;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct HandOver {
-    pub album: Option<String>,
     /// The heir. The owner's own name takes a hand-over back.
     pub user: String,
     pub all_albums: bool,
@@ -30,11 +29,11 @@ pub struct HandedOver {
 
 impl HandOver {
     /// Returns the heir, the albums, and the reply.
-    fn plan(&self, node: &Snapshot) -> Result<(UserId, Vec<AlbumId>, HandedOver)> {
+    fn plan(&self, album_label: Option<&str>, node: &Snapshot) -> Result<(UserId, Vec<AlbumId>, HandedOver)> {
         let mut albums = albums_in_use(node);
         albums.retain(|album| node.my_role(album) == Role::Owner);
         if !self.all_albums || albums.is_empty() {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(album_label)?;
             rights::require_role(node, album, Role::Owner)?;
             albums = vec![album];
         }
@@ -57,14 +56,14 @@ impl HandOver {
     }
 
     /// The albums whose trash the heir cannot restore yet.
-    fn with_closed_trash(&self, node: &Snapshot) -> Result<Vec<AlbumId>> {
-        let (heir, mut albums, _) = self.plan(node)?;
+    fn with_closed_trash(&self, album_label: Option<&str>, node: &Snapshot) -> Result<Vec<AlbumId>> {
+        let (heir, mut albums, _) = self.plan(album_label, node)?;
         albums.retain(|id| node.engine.album(id).is_some_and(|album| !album.may(&heir, Role::Curator)));
         Ok(albums)
     }
 
-    async fn sign(self, node: &Handle, password: Secret) -> Result<HandedOver> {
-        let (heir, albums, reply) = node.with(move |node| self.plan(node)).await??;
+    async fn sign(self, album_label: Option<String>, node: &Handle, password: Secret) -> Result<HandedOver> {
+        let (heir, albums, reply) = node.with(move |node| self.plan(album_label.as_deref(), node)).await??;
         let root = unlock_account(node, &own_account(node).await?, &password).await?;
 
         for id in albums {
@@ -92,26 +91,30 @@ impl Command for HandOver {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("hand-over", |page| {
         Ok(HandOver {
-            album: page.album()?,
             user: page.get("user")?,
             all_albums: page.get("all_albums")?,
             password: page.get("password")?,
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = HandedOver;
 
     fn set_password(&mut self, password: Secret) {
         self.password = password;
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let request = self.clone();
-        for id in node.with(move |node| request.with_closed_trash(node)).await?? {
-            Box::pin(require_yes_to_trash(node, Some(id.hex()))).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (request, label) = (self.clone(), call.album.clone());
+        for id in call.node.with(move |node| request.with_closed_trash(label.as_deref(), node)).await?? {
+            Box::pin(require_yes_to_trash(call.node, Some(id.hex()))).await?;
         }
-        with_password(self.password.clone(), |password| self.clone().sign(node, password)).await
+        with_password(self.password.clone(), |password| {
+            self.clone().sign(call.album.clone(), call.node, password)
+        })
+        .await
     }
 }
 

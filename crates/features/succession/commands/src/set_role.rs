@@ -53,7 +53,7 @@ impl Typed for Arguments {
             let why = "--all-albums goes only with the role owner";
             return Err(Failure::new(Code::Usage, why, "leave it out, and change the role in each album"));
         }
-        Ok(DoorTask::Ask(SetRole { album: context.album(), user: self.user, role }.into()))
+        Ok(DoorTask::Ask(SetRole { user: self.user, role }.in_album(context.album()).into()))
     }
 }
 
@@ -65,7 +65,7 @@ impl Arguments {
         let line = format!("\0/setRole {} owner{flag}", quote_if_needed(&user));
         let from = context.own_password_source(&line)?;
 
-        let request = HandOver { album: context.album(), user, all_albums, password: Secret::default() };
+        let request = HandOver { user, all_albums, password: Secret::default() }.in_album(context.album());
         Ok(DoorTask::NeedsPassword { command: PasswordCommand::OfAccount(request.into()), from })
     }
 }

@@ -29,9 +29,10 @@ impl Command for Successions {
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfHome;
     type Reply = SuccessionNotes;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read = |node: &mut Node| {
             let archives = node.engine.shelves().map(|(id, _)| id).filter(|id| node.followed(*id) != *id);
             let followed = archives.map(|id| (id.hex(), node.followed(id).hex())).collect();
@@ -43,7 +44,7 @@ impl Command for Successions {
                 owners_heard: owners_heard(node),
             }
         };
-        node.with(read).await
+        call.node.with(read).await
     }
 }
 

@@ -80,6 +80,7 @@ impl Command for AddLibrary {
         .into())
     })];
 
+    type Scope = OfHome;
     type Reply = AddedLibrary;
 
     fn access(&self) -> Access {
@@ -90,8 +91,8 @@ impl Command for AddLibrary {
         self.password = Some(password);
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        reaching::run(self, node, progress_sender).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        reaching::run(self, call).await
     }
 }
 
@@ -104,7 +105,8 @@ impl NamesPlace for AddLibrary {
         &mut self.fingerprint
     }
 
-    async fn run_at_place(self, node: &Handle, progress_sender: &ProgressSender) -> Result<AddedLibrary> {
+    async fn run_at_place(self, call: Call<'_>) -> Result<AddedLibrary> {
+        let Call { node, progress: progress_sender, .. } = call;
         let Self { mut place, name, previews_only, password, .. } = self;
         let name = vault_name(name)?;
         rights::refuse_if_revoked(node).await?;

@@ -75,7 +75,8 @@ impl Typed for Arguments {
             AddLibrary { place, name, previews_only, password: None, fingerprint }.into()
         } else {
             let album = context.album();
-            AddVault { album, place, name, previews_only, with_originals, share, password: None, fingerprint }
+            AddVault { place, name, previews_only, with_originals, share, password: None, fingerprint }
+                .in_album(album)
                 .into()
         };
 
@@ -86,7 +87,6 @@ impl Typed for Arguments {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddVault {
-    pub album: Option<String>,
     pub place: Place,
     pub name: Option<String>,
     pub previews_only: bool,
@@ -100,10 +100,8 @@ pub struct AddVault {
 }
 
 impl AddVault {
-    /// Adds a vault to the current album.
     pub fn new(place: Place, name: Option<String>) -> Self {
         Self {
-            album: None,
             place,
             name,
             previews_only: false,
@@ -205,7 +203,6 @@ impl Command for AddVault {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("add-vault", |page| {
         Ok(AddVault {
-            album: page.album()?,
             place: page.confirmed_place()?,
             fingerprint: None,
             name: page.get("name")?,
@@ -214,9 +211,11 @@ impl Command for AddVault {
             share: page.power_over_vault("share")?,
             password: page.get("password")?,
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = AddedVault;
 
     fn access(&self) -> Access {
@@ -227,8 +226,8 @@ impl Command for AddVault {
         self.password = Some(password);
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        reaching::run(self, node, progress_sender).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        reaching::run(self, call).await
     }
 }
 
@@ -241,8 +240,10 @@ impl NamesPlace for AddVault {
         &mut self.fingerprint
     }
 
-    async fn run_at_place(self, node: &Handle, progress_sender: &ProgressSender) -> Result<AddedVault> {
-        let Self { album, place, name, previews_only, with_originals, share, password, .. } = self;
+    async fn run_at_place(self, call: Call<'_>) -> Result<AddedVault> {
+        let Call { node, progress: progress_sender, .. } = call;
+        let Self { place, name, previews_only, with_originals, share, password, .. } = self;
+        let album = call.album;
         let name = vault_name(name)?;
         let read = move |node: &mut Node| {
             let album = node.album(album.as_deref())?;

@@ -26,14 +26,15 @@ impl Command for PassOnVaults {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let person = PersonsHome { name: self.name, path: self.home };
 
         let mut first_failure = None;
-        for library in node.vaults().libraries() {
-            if let Err(failure) = pass_on_if_there(node, &library, &person, progress_sender).await {
+        for library in call.node.vaults().libraries() {
+            if let Err(failure) = pass_on_if_there(call.node, &library, &person, call.progress).await {
                 first_failure.get_or_insert(failure);
             }
         }
@@ -101,7 +102,8 @@ pub(super) async fn remove_for_people(
     for person in covering::people_of(node).await? {
         let name = library.place.address.to_string();
         let request =
-            RemoveVault { name, all_albums: true, only_copies: Some(only_copies), ..RemoveVault::default() };
+            RemoveVault { name, all_albums: true, only_copies: Some(only_copies), ..RemoveVault::default() }
+                .in_current_album();
 
         match covering::ask(&person, request, progress_sender).await {
             Ok(removed) => names.push(match absent_text(removed.absent_originals) {

@@ -29,8 +29,6 @@ const LOST_NAMED: usize = 5;
   calotype vaults --all-albums --check
   /vaults")]
 pub struct Vaults {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// List the vaults of all albums
     #[arg(long)]
     pub all_albums: bool,
@@ -71,7 +69,7 @@ pub struct VaultList {
 type Counts = (Option<u64>, Option<u64>);
 
 impl Typed for Vaults {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Vaults {
@@ -81,15 +79,16 @@ impl Command for Vaults {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("vaults", |page| {
         Ok(Vaults {
-            album: page.album()?,
             all_albums: page.get("all_albums")?,
             check: page.get("check")?,
             tidy: page.get("tidy")?,
             cached: page.get("cached")?,
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = VaultList;
 
     fn access(&self) -> Access {
@@ -100,16 +99,16 @@ impl Command for Vaults {
         !self.check && !self.tidy
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if !self.cached && (self.all_albums || self.check) {
             let effort = if self.check { vault_sync::Effort::Thorough } else { vault_sync::Effort::Now };
-            vault_sync::search_for_own_albums(node, effort, crate::SEARCH_WAIT).await;
+            vault_sync::search_for_own_albums(call.node, effort, crate::SEARCH_WAIT).await;
         }
 
-        let albums = self.albums(node).await?;
-        vault_sync::refresh(node).await?;
+        let albums = self.albums(call.album.clone(), call.node).await?;
+        vault_sync::refresh(call.node).await?;
 
-        let vaults: Vec<_> = albums.iter().flat_map(|(_, id)| node.vaults().of(*id)).collect();
+        let vaults: Vec<_> = albums.iter().flat_map(|(_, id)| call.node.vaults().of(*id)).collect();
         for vault in &vaults {
             if !self.all_albums {
                 vault.note_use();
@@ -121,11 +120,11 @@ impl Command for Vaults {
 
         let mut results = BTreeMap::new();
         for vault in vaults {
-            results.insert((vault.album(), vault.id), self.attend_to(&vault, progress_sender).await);
+            results.insert((vault.album(), vault.id), self.attend_to(&vault, call.progress).await);
         }
 
         let ids = albums.iter().map(|(_, id)| *id).collect();
-        let former_vaults = crate::continued::list_former(node, ids).await?;
+        let former_vaults = crate::continued::list_former(call.node, ids).await?;
 
         let mut list = VaultList { former_vaults, ..VaultList::default() };
         let mut loss = None;
@@ -133,14 +132,14 @@ impl Command for Vaults {
             let find_shared = move |node: &mut Node| {
                 album_here(node, album).map(|album| SharedCredentials::in_album(node, album))
             };
-            list.shared_credentials.extend(node.with(find_shared).await??);
+            list.shared_credentials.extend(call.node.with(find_shared).await??);
 
-            let statuses = crate::statuses(node, album).await?;
+            let statuses = crate::statuses(call.node, album).await?;
             if self.all_albums && statuses.is_empty() {
                 list.albums_without_vault.push(name.clone());
             }
             if self.check && loss.is_none() && !statuses.is_empty() {
-                loss = node.read_snapshot(move |node| loss_in(node, album)).await?;
+                loss = call.node.read_snapshot(move |node| loss_in(node, album)).await?;
             }
 
             for (id, status) in statuses {
@@ -155,10 +154,10 @@ impl Command for Vaults {
         }
 
         if self.all_albums || self.check {
-            list.missing_albums = AbsentAlbum::read(node).await?;
+            list.missing_albums = AbsentAlbum::read(call.node).await?;
         }
         if self.all_albums {
-            let people = covering::people_of(node).await?;
+            let people = covering::people_of(call.node).await?;
             list.people_left_out = people.into_iter().map(|person| person.name).collect();
         }
 
@@ -172,8 +171,8 @@ impl Command for Vaults {
 
 impl Vaults {
     /// The albums that are meant, by name.
-    async fn albums(&self, node: &Handle) -> Result<Vec<(String, AlbumId)>> {
-        let label = self.album.clone();
+    async fn albums(&self, album_label: Option<String>, node: &Handle) -> Result<Vec<(String, AlbumId)>> {
+        let label = album_label.clone();
         let all_albums = self.all_albums;
 
         let find = move |node: &mut Node| {

@@ -28,37 +28,29 @@ pub trait NamesPlace: Command {
     fn fingerprint(&mut self) -> &mut Option<String>;
 
     /// Does the command's work with the place as it is.
-    fn run_at_place(
-        self,
-        node: &Handle,
-        progress_sender: &ProgressSender,
-    ) -> impl Future<Output = Result<Self::Reply>> + Send;
+    fn run_at_place(self, call: Call<'_>) -> impl Future<Output = Result<Self::Reply>> + Send;
 }
 
 /// Runs a request, and once more if the object store names another region.
-pub async fn run<R: NamesPlace>(
-    mut request: R,
-    node: &Handle,
-    progress_sender: &ProgressSender,
-) -> Result<R::Reply> {
+pub async fn run<R: NamesPlace>(mut request: R, call: Call<'_>) -> Result<R::Reply> {
     let fingerprint = request.fingerprint().clone();
     if let Some(place) = request.named_place() {
         if let Some(typed) = &fingerprint {
             confirm(place, typed)?;
         }
-        add_what_is_known(node, place);
+        add_what_is_known(call.node, place);
     }
 
-    let mut result = Box::pin(request.clone().run_at_place(node, progress_sender)).await;
+    let mut result = Box::pin(request.clone().run_at_place(call.clone())).await;
 
     if let Some(Cause::OtherRegion { region: named }) = result.as_ref().err().and_then(Failure::cause)
         && let Some(Place { address: Address::Bucket { region, .. }, .. }) = request.named_place()
     {
         named.clone_into(region);
-        result = Box::pin(request.clone().run_at_place(node, progress_sender)).await;
+        result = Box::pin(request.clone().run_at_place(call.clone())).await;
     }
 
-    result.map_err(|failure| with_next_step(failure, request))
+    result.map_err(|failure| with_next_step(failure, request, call.album))
 }
 
 /// Takes the region and the certificate from the vault that is at this place already, or from the library around it.
@@ -81,7 +73,7 @@ fn add_what_is_known(node: &Handle, place: &mut Place) {
     }
 }
 
-fn with_next_step(failure: Failure, mut request: impl NamesPlace) -> Failure {
+fn with_next_step(failure: Failure, mut request: impl NamesPlace, album: Option<String>) -> Failure {
     let Some(Cause::RefusedCertificate { fingerprint }) = failure.cause() else { return failure };
 
     // This is worded differently, so that nobody is asked to overrule the flag.
@@ -101,6 +93,7 @@ fn with_next_step(failure: Failure, mut request: impl NamesPlace) -> Failure {
 
     *request.fingerprint() = Some(fingerprint.clone());
     let text = format!("{}\n{ADVICE}", clean(&failure.message));
-    let question = Question::new(text, "Trust this certificate for this vault?", request, Otherwise::Fail);
+    let confirmed = Request::new(request, album);
+    let question = Question::new(text, "Trust this certificate for this vault?", confirmed, Otherwise::Fail);
     question.attached_to(Failure { hint, reason, ..failure })
 }

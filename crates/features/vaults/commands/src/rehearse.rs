@@ -64,16 +64,17 @@ impl Command for Rehearse {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = RehearsalReport;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if let Some(dir) = self.dir.clone() {
             let folder = dir.clone();
             if blocking(move || store::backup::is_backup(&folder)).await {
-                return rehearse_backup(dir, progress_sender.clone()).await;
+                return rehearse_backup(dir, call.progress.clone()).await;
             }
         }
-        Box::pin(rehearse_vaults(node, self.dir, progress_sender)).await
+        Box::pin(rehearse_vaults(call.node, self.dir, call.progress)).await
     }
 }
 

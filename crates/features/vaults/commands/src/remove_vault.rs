@@ -24,8 +24,6 @@ use commands_core::prelude::*;
   calotype remove-vault usb --all-albums
   /removeVault attic")]
 pub struct RemoveVault {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of the vault, as /vaults shows it
     pub name: String,
     /// Also delete the vault's files
@@ -42,7 +40,7 @@ pub struct RemoveVault {
 }
 
 impl Typed for RemoveVault {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 /// What `remove-vault` does about originals that only the vault has. Without this it refuses.
@@ -72,16 +70,17 @@ impl Command for RemoveVault {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("remove-vault", |page| {
         Ok(RemoveVault {
-            album: page.album()?,
             name: page.get("name")?,
             delete: page.power_over_vault("delete")?,
             all_albums: page.power_over_vault("all_albums")?,
             only_copies: page.power_over_vault("anyway")?.then_some(OnlyCopies::GiveUp),
             is_confirmed: true,
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = RemovedVault;
 
     fn agree(&mut self) {
@@ -89,39 +88,39 @@ impl Command for RemoveVault {
         self.is_confirmed = true;
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        if node.with(|node| node.is_revoked()).await? {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        if call.node.with(|node| node.is_revoked()).await? {
             return Err(edit_failure(EditError::Author(crdt::AuthorError::Revoked)));
         }
 
-        let Self { album, name, delete, all_albums, only_copies, is_confirmed } = self.clone();
-        let library = if all_albums { Some(crate::library_named(node, &name)?) } else { None };
+        let Self { name, delete, all_albums, only_copies, is_confirmed } = self.clone();
+        let library = if all_albums { Some(crate::library_named(call.node, &name)?) } else { None };
         let name = library.as_ref().map_or(name, |library| library.name.clone());
         let vaults = match &library {
             Some(library) => {
-                let vaults = crate::continued::former_vaults_in(node, library)
+                let vaults = crate::continued::former_vaults_in(call.node, library)
                     .into_iter()
-                    .chain(vaults_in(node, library));
+                    .chain(vaults_in(call.node, library));
                 vaults.map(NamedVault::in_use).collect()
             }
-            None => vec![NamedVault::find(node, album, &name).await?],
+            None => vec![NamedVault::find(call.node, call.album.clone(), &name).await?],
         };
 
         // No original may be freed on a vault's word from the checks below until it is off.
-        let _paused = node::keep::pause_freeing(node).await?;
+        let _paused = node::keep::pause_freeing(call.node).await?;
 
         // All are checked before the first is touched.
-        node.vaults().loaded().await?;
+        call.node.vaults().loaded().await?;
         if delete {
             for vault in &vaults {
-                require_deletable(node, vault, all_albums).await?;
+                require_deletable(call.node, vault, all_albums).await?;
             }
         }
 
         if only_copies != Some(OnlyCopies::GiveUp) {
-            require_other_copies(node, &vaults).await?;
+            require_other_copies(call.node, &vaults).await?;
             if let Some(library) = &library {
-                for_household::remove_for_people(node, library, OnlyCopies::CheckOnly, progress_sender)
+                for_household::remove_for_people(call.node, library, OnlyCopies::CheckOnly, call.progress)
                     .await?;
             }
         }
@@ -129,13 +128,14 @@ impl Command for RemoveVault {
             return Ok(RemovedVault { done: "it can be removed".to_owned(), absent_originals: 0 });
         }
         if delete && !is_confirmed {
-            return Err(self.question().because("this deletes the vault's files"));
+            return Err(self.question(call.album).because("this deletes the vault's files"));
         }
 
         // The other homes stop first, or they would write anew into the vault of a shared album while it is deleted.
         let people = match &library {
             Some(library) => {
-                for_household::remove_for_people(node, library, OnlyCopies::GiveUp, progress_sender).await?
+                for_household::remove_for_people(call.node, library, OnlyCopies::GiveUp, call.progress)
+                    .await?
             }
             None => Vec::new(),
         };
@@ -143,7 +143,7 @@ impl Command for RemoveVault {
         // One of them may have sent a photo since the check.
         if delete && !people.is_empty() {
             for vault in &vaults {
-                require_deletable(node, vault, all_albums).await?;
+                require_deletable(call.node, vault, all_albums).await?;
             }
         }
 
@@ -154,19 +154,19 @@ impl Command for RemoveVault {
 
         let mut removals = Vec::new();
         for vault in vaults {
-            removals.push(remove(node, vault, delete).await?);
+            removals.push(remove(call.node, vault, delete).await?);
         }
         if let Some(library) = library {
-            library.forget(node).await?;
+            library.forget(call.node).await?;
             if delete {
                 library.delete_marker().await?;
-                library.delete_account_files(node).await?;
+                library.delete_account_files(call.node).await?;
             }
         }
 
         // A recovery must not miss an album that was taken out of a library.
         let wait = crate::waiting::ACCOUNT_FILE_WAIT;
-        crate::account_files::update_account_files(node, vault_sync::Effort::IfDue, wait).await;
+        crate::account_files::update_account_files(call.node, vault_sync::Effort::IfDue, wait).await;
 
         let who = match &removals[..] {
             _ if all_albums => "no album uses",
@@ -216,12 +216,12 @@ impl Show for RemovedVault {
 }
 
 impl RemoveVault {
-    fn question(self) -> Question {
+    fn question(self, album: Option<String>) -> Question {
         let scope = if self.all_albums { "all albums" } else { "this album" };
         let name = clean(&self.name);
         let text = format!("This deletes the files of the vault {name} for {scope}. That cannot be undone.");
 
-        let confirmed = RemoveVault { is_confirmed: true, ..self };
+        let confirmed = RemoveVault { is_confirmed: true, ..self }.in_album(album);
         Question::new(text, "Go on?", confirmed, Otherwise::Stop("nothing was changed".to_owned()))
     }
 }

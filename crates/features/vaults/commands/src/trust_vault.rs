@@ -8,7 +8,6 @@ use commands_core::selection::all_albums::ALL_ALBUMS;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TrustVault {
-    pub album: Option<String>,
     pub name: String,
     pub trusted: bool,
 }
@@ -19,24 +18,28 @@ impl Command for TrustVault {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("trust-vault", |page| {
-        Ok(TrustVault { album: page.album()?, name: page.get("name")?, trusted: page.get("trusted")? }.into())
+        Ok(TrustVault { name: page.get("name")?, trusted: page.get("trusted")? }
+            .in_album(page.album()?)
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, name, trusted } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { name, trusted } = self;
+        let album = call.album;
 
         let scope = if album.as_deref() == Some(ALL_ALBUMS) {
-            let library = crate::library_named(node, &name)?;
-            if trusted && library.is_on_own_disk(node).await? {
+            let library = crate::library_named(call.node, &name)?;
+            if trusted && library.is_on_own_disk(call.node).await? {
                 return Err(no_second_copy(&name));
             }
 
-            library.set_trusted(node, trusted).await?;
+            library.set_trusted(call.node, trusted).await?;
             if trusted { " in all albums, later ones too" } else { " in any album" }
         } else {
-            let vault = NamedVault::find(node, album, &name).await?.used?;
+            let vault = NamedVault::find(call.node, album, &name).await?.used?;
             if trusted {
                 vault.look().await?;
                 if vault.is_on_own_disk().await? {

@@ -101,13 +101,13 @@ mod tests {
             }
             other => panic!("{other:?}"),
         };
-        check(&["watch", "2s", "/status"], (2000, Status::default().into(), false));
+        check(&["watch", "2s", "/status"], (2000, Status::default().in_current_album().into(), false));
         check(&["watch", "1ms", "peers", "--json"], (100, Peers {}.into(), true));
         let album = Some("trip".to_owned());
         let select = crate::api::SelectFlags { twins: true, ..Default::default() };
         check(
             &["watch", "1m", "/get-metadata", "--album", "trip"],
-            (60_000, GetMetadata { album, select, at: None }.into(), false),
+            (60_000, GetMetadata { select, at: None }.in_album(album).into(), false),
         );
         assert_eq!(task_of(&["watch"]).unwrap(), DoorTask::Watch(Watched::News { since: Vec::new() }));
         let refused = |line: &[&str]| task_of(line).unwrap_err();

@@ -7,6 +7,7 @@ use std::path::PathBuf;
 use std::pin::Pin;
 
 use album_import::exclusion_doubts;
+use commands_core::selection::all_albums::ALL_ALBUMS;
 use messages::{Code, Failure};
 use node::loading::{Need, OneAlbum};
 use node::run::Handle;
@@ -139,14 +140,14 @@ async fn check_and_run(
 ) -> Result<Reply> {
     // 1. Find out what the request means, and whether it may go on. Another album may become the current one meanwhile, but a code
     // has to be for the one that was meant.
-    if let Some(Invite { album: album @ None, .. }) = request.get_mut() {
-        *album = node.with(|node| node.album_id(None).ok().map(|id| id.hex())).await?;
+    if request.is::<Invite>() && request.album.is_none() {
+        request.album = node.with(|node| node.album_id(None).ok().map(|id| id.hex())).await?;
     }
     Box::pin(succession_commands::before_edit::follow_hand_overs(node, &request)).await?;
     let (mut match_doubts, mut tie_report) = (Vec::new(), TieReport::default());
-    if let Some((album, select)) = request.selection() {
-        let album = album.map(str::to_owned);
-        Box::pin(select.look_up(node, album, progress_sender)).await?;
+    let album = if request.is::<InAllAlbums>() { Some(ALL_ALBUMS.to_owned()) } else { request.album.clone() };
+    if let Some(select) = request.selection() {
+        Box::pin(select.look_up(node, album.clone(), progress_sender)).await?;
         (match_doubts, tie_report) = (select.doubts(), select.listen_for_tie());
     }
     if let Some(change) = request.get::<ChangeLink>() {
@@ -214,7 +215,8 @@ async fn check_and_run(
         reply.warnings.heir_warning = Some(warning);
     }
     if let Some(typed_file) = typed_file {
-        reply.warnings.wrong_extension = Box::pin(typed_extension::check(typed_file, &reply, node)).await;
+        reply.warnings.wrong_extension =
+            Box::pin(typed_extension::check(typed_file, album, &reply, node)).await;
     }
     if let Some(audiences_before) = audiences_before {
         // The command has succeeded, so this must not fail it.

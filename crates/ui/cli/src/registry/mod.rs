@@ -86,7 +86,7 @@ pub fn read_request(sent: &SentRequest) -> Result<Request> {
     let entry =
         BY_NAME.get(sent.command.as_str()).ok_or_else(|| failure("is in no table of commands".to_owned()))?;
 
-    let mut request = (entry.read)(sent.fields.0.as_bytes())
+    let mut request = (entry.read)(sent.fields.0.as_bytes(), sent.album.clone())
         .map_err(|error| failure(format!("has other fields: {error}")))?;
     request.agreed = sent.agreed.clone();
     Ok(request)
@@ -124,7 +124,7 @@ impl CommonCommand {
 
         // A typed command takes twins as one image.
         if let DoorTask::Ask(request) = &mut task
-            && let Some((_, select)) = request.selection()
+            && let Some(select) = request.selection()
         {
             select.twins = true;
         }

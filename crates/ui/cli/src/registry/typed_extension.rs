@@ -27,9 +27,14 @@ const WRITABLE_EXTENSIONS: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
 const NEUTRAL_RECIPE: &str = "brightness:0";
 
 /// The warning for a command that has made this entry or file, if its name is misleading.
-pub(super) async fn check(typed: TypedFile, reply: &Reply, node: &Handle) -> Option<WrongExtension> {
+pub(super) async fn check(
+    typed: TypedFile,
+    album: Option<String>,
+    reply: &Reply,
+    node: &Handle,
+) -> Option<WrongExtension> {
     match (typed, reply.get::<SavedFile>().cloned()) {
-        (TypedFile::Entry { album, name }, _) => check_entry(node, album, name).await,
+        (TypedFile::Entry(name), _) => check_entry(node, album, name).await,
         // The typed path may be the folder into which the file was saved.
         (TypedFile::Path(_), Some(saved)) => {
             blocking(move || check_path(Path::new(&saved.path), Some(&saved.name))).await

@@ -73,5 +73,5 @@ pub(super) fn file_name(path: &str) -> Option<&str> {
 
 /// `None` if the node does not answer.
 async fn ask_node(control: &Control, album: Option<String>, texts: BTreeSet<String>) -> Option<WordMeanings> {
-    tokio::time::timeout(ANSWER_WAIT, control.get(LookUpWords { album, texts })).await.ok()?.ok()
+    tokio::time::timeout(ANSWER_WAIT, control.get(LookUpWords { texts }.in_album(album))).await.ok()?.ok()
 }

@@ -64,8 +64,8 @@ impl LineScope {
     pub fn note_album_argument(&self, task: &DoorTask, usual: Option<&str>) {
         let DoorTask::Ask(request) = task else { return };
 
-        if request.takes_album_as_argument() && request.album() != usual {
-            self.set_album(request.album().map(str::to_owned));
+        if request.takes_album_as_argument() && request.changed_album() != usual {
+            self.set_album(request.changed_album().map(str::to_owned));
         }
     }
 

@@ -15,6 +15,7 @@ use std::time::Duration;
 
 use central::proto::{Bytes, ExchangeId, MailboxKind};
 use central::{Client, Pin, Push, Server};
+use cli::api::Command as _;
 use crdt::fact::{Fact, Role};
 use crdt::id::{AlbumId, Digest, InviteId, UserId};
 use tokio::sync::mpsc;
@@ -104,7 +105,7 @@ impl Peer {
     }
 
     async fn invite(&self, role: &str) -> SpokenCode {
-        let request = cli::api::Invite { album: Some("trip".to_owned()), role: role.to_owned(), uses: 1 };
+        let request = cli::api::Invite { role: role.to_owned(), uses: 1 }.in_album(Some("trip".to_owned()));
         let it: cli::api::InviteCode = self.ask(request.into()).await.unwrap().take().unwrap();
         SpokenCode::parse(&it.code).unwrap()
     }
@@ -215,7 +216,7 @@ async fn a_code_is_for_the_album_that_was_current_at_first() {
     alice.ask(create_trip()).await.unwrap();
     let trip = alice.album().await;
     alice.ask(CreateAlbum::new("club").into()).await.unwrap();
-    let invite = cli::api::Invite { album: None, role: "viewer".to_owned(), uses: 1 };
+    let invite = cli::api::Invite { role: "viewer".to_owned(), uses: 1 }.in_current_album();
     // The command looks for its album first, and the other one is entered right after that.
     let (made, ()) = tokio::join!(
         biased;
@@ -338,7 +339,7 @@ async fn a_node_answers_for_real_invites_only_and_one_guess() {
     answer::stop_answering(&alice.handle, InviteId([3; 16]), u64::MAX >> 12).await.unwrap();
     assert!(!is_answered(&alice, closed_invite, first_message(1)).await);
     let status: cli::api::NodeState =
-        alice.ask(cli::api::Status::default().into()).await.unwrap().take().unwrap();
+        alice.ask(cli::api::Status::default().in_current_album().into()).await.unwrap().take().unwrap();
     assert_eq!(status.refused.get("central_code"), Some(&2));
     alice.stop().await;
     carol.stop().await;
@@ -511,7 +512,7 @@ async fn members_with_similar_names_are_told_apart() {
         assert_eq!((alice.as_str(), bob.as_str()), ("alice", "bob"));
     }
     // They can be named as they are shown.
-    alice.ask(RemoveUser::new("alice~08080808").into()).await.unwrap();
+    alice.ask(RemoveUser::new("alice~08080808").in_current_album().into()).await.unwrap();
     assert_eq!(alice.members().await.len(), 7);
     alice.stop().await;
     bob.stop().await;

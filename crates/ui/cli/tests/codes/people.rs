@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use cli::api::Command as _;
 use cli::api::{Block, Code, EnterAlbum, Unblock};
 use crdt::id::PublicKey;
 use crdt::keys::{Certificate, KeyPair};
@@ -99,7 +100,7 @@ async fn a_removed_member_is_told_so_when_entering() {
     let code = alice.invite("viewer").await;
     bob.join(&code, 30).await.unwrap();
     let album = alice.album().await;
-    alice.ask(RemoveUser::new("bob").into()).await.unwrap();
+    alice.ask(RemoveUser::new("bob").in_current_album().into()).await.unwrap();
     let read_ops = move |node: &mut Node| {
         let album = node.engine.album(&album).unwrap();
         album.ops().cloned().collect::<Vec<_>>()

@@ -87,11 +87,11 @@ impl Chosen {
         Ok(Chosen { album: album.id(), report, views })
     }
 
-    /// `make_request` gets the album and the images, as requests name them.
-    fn change_by<C: Command>(self, make_request: impl FnOnce(Option<String>, ImageChoice) -> C) -> Work {
+    /// `make_command` gets the images, as requests name them.
+    fn change_by<C: Command<Scope = OfAlbum>>(self, make_command: impl FnOnce(ImageChoice) -> C) -> Work {
         let Chosen { album, report, views } = self;
         let which = ImageChoice { names: Vec::new(), select: SelectFlags::of_entries(views) };
-        let request = make_request(Some(album.hex()), which).into();
+        let request = make_command(which).in_album(Some(album.hex())).into();
 
         Work::Change(Box::new(Change { request, album, report, filter_wish: None }))
     }
@@ -100,24 +100,20 @@ impl Chosen {
 /// `stars: None` takes the user's rating back.
 pub(super) fn rate(album: &Album, images: Vec<PageImage>, stars: Option<u8>) -> Result<Work> {
     let chosen = Chosen::in_album(album, images)?;
-    Ok(chosen.change_by(|album, which| RateImage { album, which, stars: Stars(stars) }))
+    Ok(chosen.change_by(|which| RateImage { which, stars: Stars(stars) }))
 }
 
 pub(super) fn remove(page: &mut PageInput<'_>) -> Result<Work> {
     let (images, stacks) = (page.images()?, page.get("stacks")?);
     let chosen = Chosen::in_album(page.album_itself()?, images)?;
-    Ok(chosen.change_by(|album, which| RemoveImage { album, which: which.with_stacks(stacks) }))
+    Ok(chosen.change_by(|which| RemoveImage { which: which.with_stacks(stacks) }))
 }
 
 pub(super) fn restore(page: &mut PageInput<'_>) -> Result<Work> {
     let (images, stacks) = (page.images()?, page.get("stacks")?);
     let album_choice = page.get("album_choice")?;
     let chosen = Chosen::in_trash(page.album_itself()?, images)?;
-    Ok(chosen.change_by(|album, which| RestoreImages {
-        album,
-        which: which.with_stacks(stacks),
-        album_choice,
-    }))
+    Ok(chosen.change_by(|which| RestoreImages { which: which.with_stacks(stacks), album_choice }))
 }
 
 /// What the page sends with `filter`.
@@ -177,8 +173,7 @@ pub(super) fn filter(page: &mut PageInput<'_>) -> Result<Work> {
     let (wording, in_sight) = (Wording::Editor, page.get("in_sight")?);
 
     let mut work = match purpose {
-        FilterPurpose::AddVersion => chosen.change_by(|album, which| FilterMany {
-            album,
+        FilterPurpose::AddVersion => chosen.change_by(|which| FilterMany {
             names: Vec::new(),
             recipe,
             select: which.select,
@@ -186,8 +181,7 @@ pub(super) fn filter(page: &mut PageInput<'_>) -> Result<Work> {
             together: false,
             wording,
         }),
-        _ => chosen.change_by(|album, which| EditPhotos {
-            album,
+        _ => chosen.change_by(|which| EditPhotos {
             which,
             recipe,
             new_name: None,

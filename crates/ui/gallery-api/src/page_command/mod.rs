@@ -99,6 +99,7 @@ impl Command for PageCommand {
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::AsInnerRequest;
 
+    type Scope = OfHome;
     type Reply = PageAnswer;
 
     fn access(&self) -> Access {
@@ -109,7 +110,7 @@ impl Command for PageCommand {
         }
     }
 
-    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, _call: Call<'_>) -> Result<Self::Reply> {
         let message = "a page's command has to be carried out by `run_with`";
         Err(Failure::new(Code::Internal, message, "please report this"))
     }
@@ -184,7 +185,7 @@ impl PageCommand {
 async fn run_request(request: Request, sender: Access, runner: &Runner<'_>) -> Result<Reply> {
     // Measuring the other homes would also keep the page waiting.
     if let Some(storage) = request.get::<Storage>().cloned() {
-        let mut used = Box::pin(storage.run_for_this_home(runner.node)).await?;
+        let mut used = Box::pin(storage.run_for_this_home(request.album, runner.node)).await?;
         if sender < Access::Local {
             used = blocking(move || used.without_other_people()).await;
         }

@@ -15,7 +15,7 @@ use history_commands::history::undo::{Undo, UndoReport, outcome_text, uncovered_
 
 pub(super) struct Undoing {
     /// The last command first.
-    undos: Vec<Undo>,
+    undos: Vec<InAlbum<Undo>>,
     sender: Access,
 }
 
@@ -33,7 +33,7 @@ pub(super) fn undo(page: &mut PageInput<'_>) -> Result<Work> {
         let change =
             album.zip(CommandId::from_hex(&command)).and_then(|(album, id)| node.change_of(album, id));
         if change.is_none_or(|change| changes.insert(change)) {
-            undos.push(Undo { album: album.map(|id| id.hex()).or(label.clone()), command: Some(command) });
+            undos.push(Undo { command: Some(command) }.in_album(album.map(|id| id.hex()).or(label.clone())));
         }
     }
     Ok(Work::Undo(Undoing { undos, sender: page.sender }))
@@ -53,8 +53,11 @@ impl Undoing {
             runner.node.read_snapshot(check).await??;
 
             for undo in &self.undos {
-                on_behalf_of(runner.with_consent(undo.clone().into()), undo.clone().ask_first(runner.node))
-                    .await?;
+                on_behalf_of(
+                    runner.with_consent(undo.clone().into()),
+                    undo.command.clone().ask_first(undo.album.clone(), runner.node),
+                )
+                .await?;
             }
         }
 
@@ -96,7 +99,12 @@ impl Undoing {
     }
 }
 
-async fn undo_one(runner: &Runner<'_>, undo: Undo, sender: Access, is_agreed: bool) -> Result<Reply> {
+async fn undo_one(
+    runner: &Runner<'_>,
+    undo: InAlbum<Undo>,
+    sender: Access,
+    is_agreed: bool,
+) -> Result<Reply> {
     // What an undo does depends on those before it, so this is checked just before each.
     if sender < Access::Paired {
         let planned = undo.clone();
@@ -109,8 +117,8 @@ async fn undo_one(runner: &Runner<'_>, undo: Undo, sender: Access, is_agreed: bo
 }
 
 /// An undo can call a purge back, and the undo of an undo can delete the album again.
-fn access_to_undo(node: &Snapshot, undo: &Undo) -> Result<Access> {
-    let (album, plan) = undo.plan(node)?;
+fn access_to_undo(node: &Snapshot, undo: &InAlbum<Undo>) -> Result<Access> {
+    let (album, plan) = undo.plan(undo.album.as_deref(), node)?;
     let access_to = |id| match album.fact(id).map(|element| element.fact) {
         Some(Fact::Image(_) | Fact::Rating { .. } | Fact::Chat { .. } | Fact::Album { .. }) => {
             Access::PairedTemporarily

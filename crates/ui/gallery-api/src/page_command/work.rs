@@ -13,7 +13,7 @@ pub(super) enum Work {
     Undo(Undoing),
 }
 
-impl<C: Command> From<C> for Work {
+impl<C: commands_core::command::Asking> From<C> for Work {
     fn from(command: C) -> Self {
         Work::Request(command.into())
     }

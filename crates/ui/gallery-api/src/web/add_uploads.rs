@@ -10,7 +10,6 @@ use commands_core::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddUploads {
-    pub album: Option<String>,
     pub paths: Vec<PathBuf>,
     /// Whether the files are of a folder that was dropped on the page. Then removed images are left out.
     pub from_folder: bool,
@@ -39,19 +38,27 @@ impl Command for AddUploads {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = AddedUploads;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let AddUploads { album, paths, from_folder, folders, guest_link } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let AddUploads { paths, from_folder, folders, guest_link } = self;
+        let album = call.album;
         let found_by = match guest_link {
             Some((link, label)) => FoundBy::Guest { link, label },
             None if from_folder => FoundBy::FolderSearch,
             None => FoundBy::User,
         };
-        let (add, mut hashes) = (AddImage { album, paths, ..AddImage::default() }, BTreeMap::new());
-        let (report, command) =
-            Box::pin(add.add_noting_hashes(found_by, Some(folders), node, progress_sender, &mut hashes))
-                .await?;
+        let (add, mut hashes) = (AddImage { paths, ..AddImage::default() }, BTreeMap::new());
+        let (report, command) = Box::pin(add.add_noting_hashes(
+            album,
+            found_by,
+            Some(folders),
+            call.node,
+            call.progress,
+            &mut hashes,
+        ))
+        .await?;
         let mut failed = report.failed;
         let mut leave_out = |path, message, hint: &str| {
             failed.push(FailedFile { path, code: Code::Denied, message, hint: hint.to_owned(), cause: None });

@@ -98,7 +98,6 @@ pub struct GalleryPage {
 /// Asks for everything that the page shows about one image.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Details {
-    pub album: Option<String>,
     pub hash: String,
     /// For a guest: what the link grants. All else is left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -143,25 +142,26 @@ impl Command for Details {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = ImageDetails;
 
     fn access(&self) -> Access {
         if self.guest.is_some() { Access::Guest } else { Access::PairedTemporarily }
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        if self.guest.is_none() && self.album.as_deref() == Some(ALL_ALBUMS) {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        if self.guest.is_none() && call.album.as_deref() == Some(ALL_ALBUMS) {
             let read = move |shelf: &Shelf<'_>| {
                 let details = BlobHash::from_hex(&self.hash).and_then(|file| details_among(shelf, file));
                 details.ok_or_else(|| {
                     Failure::new(Code::NotFound, "no album has this image", "it may be in the trash")
                 })
             };
-            return Meant::by(node, self.album).await?.read(node, read).await;
+            return Meant::by(call.node, call.album).await?.read(call.node, read).await;
         }
 
         let read_details = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let view = image_with_hash(album, &self.hash)?;
             let mut details = details_of(node, album, &view);
             if let Some(grant) = self.guest {
@@ -169,13 +169,13 @@ impl Command for Details {
             }
             Ok(details)
         };
-        node.read_snapshot(read_details).await?
+        call.node.read_snapshot(read_details).await?
     }
 }
 
 impl Details {
     /// Asks only for what a link grants.
-    pub fn for_guest(album: String, hash: String, grant: Grant) -> Self {
-        Details { album: Some(album), hash, guest: Some(grant) }
+    pub fn for_guest(album: String, hash: String, grant: Grant) -> InAlbum<Self> {
+        Details { hash, guest: Some(grant) }.in_album(Some(album))
     }
 }

@@ -25,8 +25,6 @@ pub(crate) struct ListSetAside {
 /// Adds the files of one folder to an album. They stay set aside too, as after `add-image`.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct RestoreSetAside {
-    /// The whole id of the album that the user has chosen. There is no default, because its members get the files.
-    pub album: Option<String>,
     pub folder: String,
     /// As in [`ListSetAside`].
     pub with_other_people: bool,
@@ -76,15 +74,16 @@ impl Command for ListSetAside {
         Ok(ListSetAside { with_other_people: page.sender >= Access::Local }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = SetAsideList;
 
     fn access(&self) -> Access {
         access_for(self.with_other_people)
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let folders = visible_folders(node, self.with_other_people).await;
-        let kept_for = kept_for_others(node).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let folders = visible_folders(call.node, self.with_other_people).await;
+        let kept_for = kept_for_others(call.node).await?;
 
         let with_files = |folder: AsideFolder| (AsideFile::all_in(&folder.path), folder);
         let folders: Vec<(Vec<AsideFile>, AsideFolder)> =
@@ -111,7 +110,7 @@ impl Command for ListSetAside {
             }
             list
         };
-        node.read_snapshot(describe).await
+        call.node.read_snapshot(describe).await
     }
 }
 
@@ -125,24 +124,26 @@ impl Command for RestoreSetAside {
         // Not the album of the page's address, for which the server has a default.
         PageRule::at_home("restore-set-aside", |page| {
             let with_other_people = page.sender >= Access::Local;
-            Ok(RestoreSetAside { album: page.get("to")?, folder: page.get("folder")?, with_other_people }
+            Ok(RestoreSetAside { folder: page.get("folder")?, with_other_people }
+                .in_album(page.get("to")?)
                 .into())
         }),
     ];
 
+    type Scope = OfAlbum;
     type Reply = ChangeReport;
 
     fn access(&self) -> Access {
         access_for(self.with_other_people)
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // A name could also mean another owner's album, and no label would mean the current one.
-        let Some(id) = self.album.as_deref().and_then(AlbumId::from_hex) else {
+        let Some(id) = call.album.as_deref().and_then(AlbumId::from_hex) else {
             return Err(Failure::new(Code::Usage, "no album is chosen for these files", "choose one first"));
         };
 
-        let folders = visible_folders(node, self.with_other_people).await;
+        let folders = visible_folders(call.node, self.with_other_people).await;
         let is_named = |folder: &AsideFolder| folder.path.file_name().is_some_and(|it| *it == *self.folder);
         let Some(folder) = folders.into_iter().find(is_named) else {
             let message = "these files are not set aside any more";
@@ -158,12 +159,13 @@ impl Command for RestoreSetAside {
             return Err(Failure::new(Code::NotAnImage, "only comments are set aside here", hint));
         }
 
-        let add = AddImage { album: self.album, paths, ..AddImage::default() };
-        let (added, _) = add.add_files(FoundBy::User, node, progress_sender).await?;
-        let reply = ChangeReport::default().complete(node, id, added.into_result().map(Reply::new)).await?;
+        let add = AddImage { paths, ..AddImage::default() };
+        let (added, _) = add.add_files(call.album, FoundBy::User, call.node, call.progress).await?;
+        let reply =
+            ChangeReport::default().complete(call.node, id, added.into_result().map(Reply::new)).await?;
 
         // Files that have returned to an album of their folder's name leave the folder. If that fails, it is tried again later.
-        let _ = Box::pin(node::keep::aside::take_back(node)).await;
+        let _ = Box::pin(node::keep::aside::take_back(call.node)).await;
         Ok(reply)
     }
 }

@@ -8,9 +8,7 @@ use commands_core::prelude::*;
 
 /// Asks what the user who is logged in may do in an album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Standing {
-    pub album: Option<String>,
-}
+pub struct Standing {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MyStanding {
@@ -30,11 +28,12 @@ impl Command for Standing {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = MyStanding;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let find_role = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let (role, why) = role_that_counts(node, album);
             let role = role.to_string();
             Ok(MyStanding {
@@ -46,7 +45,7 @@ impl Command for Standing {
                 names: NamesToShow::of(node.engine.albums(), |user| node.name_of(user)),
             })
         };
-        node.with(find_role).await?
+        call.node.with(find_role).await?
     }
 }
 

@@ -23,7 +23,6 @@ const RANGE_CHUNKS_MAX: u32 = 8;
 /// Asks for the files of some images. Those that the album does not have are left out of the reply.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FindFiles {
-    pub album: Option<String>,
     /// They are also sought in the trash.
     pub hashes: Vec<String>,
     /// Names and sizes of files from elsewhere. The album's files that may be the same are wanted too.
@@ -74,11 +73,12 @@ impl Command for FindFiles {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = StoredFiles;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let find = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let (mut views, mut absent) = (lookalikes(album, &self.like), BTreeSet::new());
             let edits = Edits::of(album);
             let with_boxes = |file: BlobHash| edits.with_boxes(&node::stacks::current(node, album), file);
@@ -116,11 +116,11 @@ impl Command for FindFiles {
             };
             Ok::<Vec<_>, Failure>(views.into_iter().enumerate().map(describe).collect())
         };
-        let files = node.read_snapshot(find).await??.into_iter().map(|(hash, file)| StoredFile {
-            size: node.blobs.size(&hash.0).unwrap_or(file.size),
-            path: node.blobs.path(&hash.0).map(|path| path.display().to_string()),
-            is_preview_renewed: search_index::index::renewed_preview(node, &hash).is_some(),
-            copy_path: node.blobs.playing_copy_path(&hash.0).display().to_string(),
+        let files = call.node.read_snapshot(find).await??.into_iter().map(|(hash, file)| StoredFile {
+            size: call.node.blobs.size(&hash.0).unwrap_or(file.size),
+            path: call.node.blobs.path(&hash.0).map(|path| path.display().to_string()),
+            is_preview_renewed: search_index::index::renewed_preview(call.node, &hash).is_some(),
+            copy_path: call.node.blobs.playing_copy_path(&hash.0).display().to_string(),
             ..file
         });
         Ok(StoredFiles { files: files.collect() })
@@ -147,7 +147,6 @@ fn lookalikes(album: &Album, like: &[(String, u64)]) -> Vec<ImageView> {
 /// Asks for some bytes of an image's file. If the first of them are not here, they are fetched before all others and waited for.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ReadRange {
-    pub album: Option<String>,
     pub hash: String,
     pub offset: u64,
     /// Most bytes that are wanted.
@@ -169,10 +168,12 @@ impl Command for ReadRange {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = CheckedRange;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let ReadRange { album, hash, offset, len } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let ReadRange { hash, offset, len } = self;
+        let album = call.album;
         let find = move |node: &Snapshot| {
             let album = node.album(album.as_deref())?;
             let view =
@@ -183,9 +184,9 @@ impl Command for ReadRange {
             };
             view.map(|view| (view.image.hash, view.name)).ok_or_else(gone)
         };
-        let (blob, name) = node.read_snapshot(find).await??;
+        let (blob, name) = call.node.read_snapshot(find).await??;
         let first = u32::try_from(offset / CHUNK_BYTES as u64).unwrap_or(u32::MAX);
-        let (mut chunk, path) = wait_for_chunk(node, blob, first, name).await?;
+        let (mut chunk, path) = wait_for_chunk(call.node, blob, first, name).await?;
         let (mut hasher, mut skipped) = (blake3::Hasher::new(), (offset % CHUNK_BYTES as u64) as usize);
         for next in (1..=RANGE_CHUNKS_MAX).map(|count| first.saturating_add(count)) {
             let bytes = chunk.get(std::mem::take(&mut skipped)..).unwrap_or_default();
@@ -193,7 +194,7 @@ impl Command for ReadRange {
             if hasher.count() == len || next - first == RANGE_CHUNKS_MAX {
                 break;
             }
-            let Ok(Some((bytes, _))) = node::storage::blobs::read_chunk(node, blob, next).await else {
+            let Ok(Some((bytes, _))) = node::storage::blobs::read_chunk(call.node, blob, next).await else {
                 break;
             };
             chunk = bytes;

@@ -74,9 +74,10 @@ impl Command for ListUnread {
     const FROM_PAGE: &[PageRule] =
         &[PageRule::anywhere("unread", |page| Ok(ListUnread { seen: page.get("seen")? }.into()))];
 
+    type Scope = OfHome;
     type Reply = UnreadList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read = move |node: &Snapshot| {
             let albums = node.engine.albums().map(|album| {
                 // A mark lies in the future if the album was downloaded anew, or restored from a backup.
@@ -86,7 +87,7 @@ impl Command for ListUnread {
             });
             UnreadList { albums: albums.collect() }
         };
-        node.read_snapshot(read).await
+        call.node.read_snapshot(read).await
     }
 }
 

@@ -93,10 +93,11 @@ impl Command for WholeTrash {
         Ok(WholeTrash { only, moved, offset, limit: page.limit(60)?.unwrap_or_default() }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = TrashContents;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.read_snapshot(move |node| self.read(node)).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        call.node.read_snapshot(move |node| self.read(node)).await
     }
 }
 
@@ -333,8 +334,8 @@ fn own_deletion(node: &Snapshot, album: &Album) -> Option<String> {
 
     // In a deleted album, `undo` accepts nothing but the deletion.
     let can_be_undone = |id: &String| {
-        let undo = Undo { album: Some(album.id().hex()), command: Some(id.clone()) };
-        undo.plan(node).is_ok()
+        let undo = Undo { command: Some(id.clone()) };
+        undo.plan(Some(&album.id().hex()), node).is_ok()
     };
     let own_commands = album.history().filter(|command| Some(command.user) == node.user());
     own_commands.take(COMMANDS_AFTER_DELETION_MAX).map(|command| command.id.hex()).find(can_be_undone)

@@ -4,6 +4,7 @@
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use cli::api::Command as _;
 use dav::{Result, Tree};
 
 use super::library::refusal;
@@ -25,7 +26,7 @@ pub(crate) async fn note_missing(node: &NodeConnection, album: Option<&str>, tre
         }
 
         let hashes = missing.iter().map(|(_, hash)| hash.clone()).collect();
-        let request = FindFiles { album: Some(album.to_owned()), hashes, ..FindFiles::default() };
+        let request = FindFiles { hashes, ..FindFiles::default() }.in_album(Some(album.to_owned()));
         let StoredFiles { files } = node.ask(request).await.map_err(refusal)?;
         let known: BTreeMap<_, _> =
             files.into_iter().filter_map(|file| Some((file.hash, file.sides?))).collect();

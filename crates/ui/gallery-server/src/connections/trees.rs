@@ -7,6 +7,7 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use cli::api::Command as _;
 use dav::{Closing, Refusal, Tree};
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -237,7 +238,6 @@ impl Trees {
             return Ok(());
         }
         let request = AddReceived {
-            album: connection.album.clone(),
             maker: connection.maker.clone(),
             folder: batch.folder().to_owned(),
             files: batch.files.clone(),
@@ -245,7 +245,8 @@ impl Trees {
             former_albums: connection.former_albums.clone(),
             agreement: connection.agreement.clone(),
             kind: connection.kind,
-        };
+        }
+        .in_album(connection.album.clone());
         let reply = self.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await;
         let explain = |it: Failure| {
             Refusal::unavailable(if it.code == Code::Denied { ALBUM_CLOSED } else { &it.message })

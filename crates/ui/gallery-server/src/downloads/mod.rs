@@ -16,6 +16,7 @@ use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::http::request::Parts;
+use cli::api::Command as _;
 use codec::FilmChanges;
 use metadata::NameMask;
 use parking_lot::Mutex;
@@ -369,7 +370,7 @@ impl DownloadRequest {
     /// The files of these images of one album, in the form that the request asks for.
     async fn list_files(&self, gallery: &Gallery, album: &str, images: &[PageImage]) -> Result<FinishedList> {
         let originals =
-            Originals { album: Some(album.to_owned()), images: images.to_vec(), stacks: self.stacks };
+            Originals { images: images.to_vec(), stacks: self.stacks }.in_album(Some(album.to_owned()));
 
         if self.jpegs.is_some_and(|jpegs| jpegs.long_side == Some(0)) {
             return Err(usage_failure("a picture needs at least one pixel"));
@@ -382,7 +383,8 @@ impl DownloadRequest {
         let purpose = self.purpose();
         if purpose != ExportPurpose::Archive {
             let wishes = FileWishes { purpose, jpeg: self.jpegs, credits: self.credit };
-            return gallery.node.ask(ListFinished { originals, wishes, among_all: self.among_all }).await;
+            let finished = ListFinished { originals: originals.command, wishes, among_all: self.among_all };
+            return gallery.node.ask(finished.in_album(originals.album)).await;
         }
 
         let stored = gallery.node.ask(originals).await?;

@@ -15,6 +15,7 @@ use std::sync::Arc;
 use std::time::{Duration, SystemTime};
 
 use axum::Router;
+use cli::api::Command as _;
 use tokio::net::TcpListener;
 use tokio_rustls::TlsAcceptor;
 use tokio_rustls::rustls::pki_types::PrivatePkcs8KeyDer;
@@ -121,7 +122,7 @@ impl Server {
             loop {
                 let has_tvs = records.last_read().televisions.live(clock_ms()).next().is_some();
                 if has_tvs || records.last_read().guests.iter().any(|guest| guest.is_live(clock_ms())) {
-                    let _ = node.control().ask_at_once(GuestLinks::default().into()).await;
+                    let _ = node.control().ask_at_once(GuestLinks::default().in_current_album().into()).await;
                 }
                 rest::sleep_or_rest(GUEST_CHECK_INTERVAL).await;
             }

@@ -9,6 +9,7 @@ use axum::middleware::{Next, from_fn, from_fn_with_state};
 use axum::response::{IntoResponse, Redirect};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
+use cli::api::Command as _;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -68,7 +69,7 @@ async fn send_page_file(request: Request) -> Answer {
 }
 
 async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Guest>) -> Outcome {
-    let standing: MyStanding = gallery.node.ask(Standing { album: Some(guest.album.clone()) }).await?;
+    let standing: MyStanding = gallery.node.ask(Standing {}.in_album(Some(guest.album.clone()))).await?;
     let may_add = guest.bytes_left.is_some();
     let me = json!({
         "album": standing.album,

@@ -17,6 +17,7 @@ use axum::extract::rejection::QueryRejection;
 use axum::extract::{Query, State};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
+use cli::api::Command as _;
 use qrcode::{Color, EcLevel, QrCode};
 use serde::Deserialize;
 use serde_json::json;
@@ -93,7 +94,7 @@ async fn list_guest_links(
     InAlbum(album): InAlbum,
 ) -> Answer {
     let node = gallery.node.for_sender(browser.access());
-    json_response(node.ask(GuestLinks { album: Some(album), end: None }).await)
+    json_response(node.ask(GuestLinks { end: None }.in_album(Some(album))).await)
 }
 
 async fn make_guest_link(
@@ -120,17 +121,8 @@ async fn make_guest_link(
     let Wish { seconds, add, originals, names, comment, label, agreed } = read_json(body).await?;
     let bytes = add.then_some(GUEST_BYTES_DEFAULT);
     let no_lan = !gallery.node.settings().lan.value;
-    let link = MakeGuestLink {
-        album: Some(album),
-        seconds,
-        bytes,
-        originals,
-        names,
-        chosen: None,
-        comment,
-        label,
-        no_lan,
-    };
+    let link = MakeGuestLink { seconds, bytes, originals, names, chosen: None, comment, label, no_lan }
+        .in_album(Some(album));
 
     let mut request = Request::from(link);
     request.agreed = agreed;
@@ -149,7 +141,7 @@ async fn end_guest_link(
 ) -> Outcome {
     let node = gallery.node.for_sender(browser.access());
     let Which { id } = read_json(body).await?;
-    Ok(json_response(node.ask(GuestLinks { album: Some(album), end: Some(id) }).await))
+    Ok(json_response(node.ask(GuestLinks { end: Some(id) }.in_album(Some(album))).await))
 }
 
 #[derive(Deserialize)]

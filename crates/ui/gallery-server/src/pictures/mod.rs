@@ -18,6 +18,7 @@ use std::path::Path;
 use std::sync::Arc;
 
 use axum::body::Bytes;
+use cli::api::Command as _;
 use filters::{Raster, Recipe};
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, Semaphore};
@@ -232,7 +233,7 @@ impl Pictures {
     ) -> Result<(StoredFile, Recipe)> {
         cli::apply::check_recipe_form(&steps.recipe)?;
         let hash = image.hash.clone();
-        let request = PictureOf { album: Some(album.to_owned()), hash, whole: false, steps: Some(steps) };
+        let request = PictureOf { hash, whole: false, steps: Some(steps) }.in_album(Some(album.to_owned()));
         let shown: ShownImage = node.ask(request).await?;
 
         let source = self.find(node, album, shown.runs_on.as_ref().unwrap_or(&image.hash)).await?;
@@ -332,7 +333,7 @@ pub(crate) async fn final_recipe(
     shown: &ShownImage,
     decoder: &Decoder,
 ) -> Result<Recipe> {
-    let ask_node = |request: PictureOf| async move { node.ask(request).await };
+    let ask_node = |request| async move { node.ask(request).await };
     cli::load_recipe(shown.recipe.as_deref().unwrap_or_default(), &shown.album, decoder, ask_node).await
 }
 
@@ -344,6 +345,6 @@ async fn find_file(
     image: &StoredFile,
     whole: bool,
 ) -> Result<PictureFile> {
-    let request = PictureOf { album: Some(album.to_owned()), hash: image.hash.clone(), whole, steps: None };
+    let request = PictureOf { hash: image.hash.clone(), whole, steps: None }.in_album(Some(album.to_owned()));
     Ok(node.ask(request).await?.image)
 }

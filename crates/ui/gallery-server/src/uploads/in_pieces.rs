@@ -17,6 +17,7 @@ use axum::body::Body;
 use axum::extract::{Query, State};
 use axum::http::Uri;
 use axum::routing::post;
+use cli::api::Command as _;
 use platform::names::Style;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
@@ -199,10 +200,10 @@ async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body
     let added = run_blocking(move || reader.added_hashes(&ids)).await?;
     let request = FindFiles {
         keeps_boxes: false,
-        album: Some(album.clone()),
         hashes: added.values().flatten().cloned().collect(),
         like: offers.iter().map(|offer| (offer.name.clone(), offer.size)).collect(),
-    };
+    }
+    .in_album(Some(album.clone()));
     let StoredFiles { files } = gallery.node.ask(request).await?;
     // Comparing may read whole films.
     let permit = gallery.change_permits.clone().acquire_owned().await;
@@ -293,7 +294,7 @@ async fn add_files(
         folders.sidecars.clear();
     }
     let guest_link = guest.map(|it| (it.id.clone(), it.label.unwrap_or(it.id)));
-    let request = AddUploads { album: Some(album), paths, from_folder, folders, guest_link };
+    let request = AddUploads { paths, from_folder, folders, guest_link }.in_album(Some(album));
     let mut report = gallery.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await?;
     for file in report.failed.iter_mut().filter(|file| is_guest && file.code == Code::Denied) {
         (file.message, file.hint) = ("the album does not take this file".to_owned(), String::new());

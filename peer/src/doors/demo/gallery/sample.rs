@@ -2,6 +2,7 @@
 
 use std::path::{Path, PathBuf};
 
+use cli::api::Command as _;
 use codec::Limits;
 use rayon::prelude::*;
 
@@ -137,9 +138,9 @@ pub(crate) async fn fill(world: &mut World, files: Vec<PathBuf>) -> Result<()> {
 async fn share(world: &World, owner: usize, name: &str, description: &str) -> Result<()> {
     let owner = world.all()?[owner];
     owner.ask(CreateAlbum::new(name)).await?;
-    owner.ask(DescribeAlbum { album: None, text: Some(description.into()) }).await?;
+    owner.ask(DescribeAlbum { text: Some(description.into()) }.in_current_album()).await?;
     for peer in world.all()?.into_iter().filter(|peer| peer.name != owner.name) {
-        owner.ask(AddUser::new(peer.name.clone())).await?;
+        owner.ask(AddUser::new(peer.name.clone()).in_current_album()).await?;
         peer.ask(EnterAlbum::new(name)).await?;
     }
     Ok(())
@@ -147,37 +148,41 @@ async fn share(world: &World, owner: usize, name: &str, description: &str) -> Re
 
 /// Who sends which request about the photos, which have these names.
 fn remarks(names: &[String]) -> Vec<(usize, Request)> {
-    let mut requests = vec![(ALICE, SetCover { album: None, name: Some(names[0].clone()) }.into())];
+    let mut requests = vec![(ALICE, SetCover { name: Some(names[0].clone()) }.in_current_album().into())];
     let (select, stacks) = (SelectFlags::default, Default::default());
     for (photo, name) in PHOTOS.iter().zip(names) {
         if !photo.tag.is_empty() {
             let (word, names) = (photo.tag.into(), vec![name.clone()]);
-            requests
-                .push((photo.added_by, Tag { album: None, word, names, select: select(), stacks }.into()));
+            requests.push((
+                photo.added_by,
+                Tag { word, names, select: select(), stacks }.in_current_album().into(),
+            ));
         }
         if !photo.caption.is_empty() {
             let words = vec![name.clone(), photo.caption.into()];
-            let caption = Caption { album: None, words, clear: false, select: select(), stacks };
+            let caption = Caption { words, clear: false, select: select(), stacks }.in_current_album();
             requests.push((photo.added_by, caption.into()));
         }
         let ratings = photo.stars.into_iter().enumerate().filter(|(_, stars)| *stars > 0);
-        requests.extend(
-            ratings.map(|(member, stars)| (member, RateImage::new(name.clone(), Some(stars)).into())),
-        );
+        requests.extend(ratings.map(|(member, stars)| {
+            (member, RateImage::new(name.clone(), Some(stars)).in_current_album().into())
+        }));
     }
     for (position, photos) in PLACES {
         let names = photos.iter().map(|photo| names[*photo].clone()).collect();
         let to = Some(position.to_owned());
-        requests
-            .push((ALICE, SetPlace { names, to, select: select(), stacks, ..SetPlace::default() }.into()));
+        requests.push((
+            ALICE,
+            SetPlace { names, to, select: select(), stacks, ..SetPlace::default() }.in_current_album().into(),
+        ));
     }
     for (member, photo, recipe) in VERSIONS {
         let (name, recipe) = (names[photo].clone(), recipe.into());
-        requests.push((member, Filter { name, recipe, ..Filter::default() }.into()));
+        requests.push((member, Filter { name, recipe, ..Filter::default() }.in_current_album().into()));
     }
     for (member, photo, text) in COMMENTS {
         let words = vec![names[photo].clone(), text.into()];
-        requests.push((member, Comment { album: None, words, select: select() }.into()));
+        requests.push((member, Comment { words, select: select() }.in_current_album().into()));
     }
     requests
 }

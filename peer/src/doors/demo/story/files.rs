@@ -41,7 +41,7 @@ impl StoryFiles {
         }
 
         // `/addImage NAME HASH SIZE` adds an entry without a file.
-        if matches!(AddClassic::of_words(&words[1..], None), Ok(Some(_))) {
+        if matches!(AddClassic::of_words(&words[1..]), Ok(Some(_))) {
             return Ok(prepared);
         }
 

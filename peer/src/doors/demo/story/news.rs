@@ -3,6 +3,7 @@
 use std::collections::BTreeMap;
 use std::time::Duration;
 
+use cli::api::Command as _;
 use tokio::sync::mpsc::{UnboundedReceiver, UnboundedSender, unbounded_channel};
 use tokio_util::task::AbortOnDropHandle;
 
@@ -140,7 +141,7 @@ async fn summarise(peer: &Peer, mut notices: Vec<Notice>) -> Result<Vec<NewsLine
         return Ok(Vec::new());
     }
 
-    let facts: PromptFacts = peer.get(cli::api::Prompt::default()).await?;
+    let facts: PromptFacts = peer.get(cli::api::Prompt::default().in_current_album()).await?;
     notices.retain(|notice| !is_own_action(notice, facts.user.as_deref()));
     let notices = with_image_names(notices, peer.control()).await;
 

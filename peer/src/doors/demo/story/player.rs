@@ -10,6 +10,7 @@ use crate::doors::demo::cast::{Cast, not_running_failure};
 use crate::doors::demo::peer::{Answer, Peer};
 use crate::doors::demo::world::list;
 use crate::doors::repl::prompt_text::format_prompt;
+use cli::api::Command as _;
 use cli::api::{Code, Failure, PromptFacts, Result};
 use cli::bare;
 
@@ -56,7 +57,7 @@ impl<'a> Player<'a> {
             return Ok(format!("{} (killed) > ", peer.name));
         }
 
-        let facts: PromptFacts = peer.get(cli::api::Prompt::default()).await?;
+        let facts: PromptFacts = peer.get(cli::api::Prompt::default().in_current_album()).await?;
         let facts = PromptFacts { user: Some(peer.name.clone()), ..facts };
         Ok(format_prompt(&facts, PROMPT_COLUMNS))
     }
@@ -189,7 +190,7 @@ impl<'a> Player<'a> {
 
 /// Checks that a peer is in the album that its prompt names, since the command would otherwise act on another one.
 async fn check_album(peer: &Peer, named_album: &str) -> Result<()> {
-    let facts: PromptFacts = peer.get(cli::api::Prompt::default()).await?;
+    let facts: PromptFacts = peer.get(cli::api::Prompt::default().in_current_album()).await?;
 
     // A real prompt shortens a long name with an ellipsis, and the name itself may end in brackets.
     let is_named = |album: &String| match named_album.strip_suffix('…') {

@@ -1,6 +1,7 @@
 //! What arrives by itself is not what `undo` takes back.
 
 use cli::api::Appeared;
+use cli::api::Command as _;
 
 use super::{Phone, camera};
 use crate::world::{World, bmp};
@@ -24,12 +25,9 @@ fn undo_passes_over_what_a_phone_and_a_watched_folder_have_added() {
     phone.ask(201, "PUT F/sent.bmp", &bmp(2));
     phone.settled(&alice, 1);
     world.image("watched.bmp", 3);
-    let appeared = Appeared {
-        album: Some("camera".into()),
-        folder: "watched".into(),
-        paths: vec![world.path("watched.bmp")],
-        strip_gps: false,
-    };
+    let appeared =
+        Appeared { folder: "watched".into(), paths: vec![world.path("watched.bmp")], strip_gps: false }
+            .in_album(Some("camera".into()));
     peer.control().ask(appeared.into()).unwrap();
     let log = alice.ok(&["log", "-a", "camera"]);
 

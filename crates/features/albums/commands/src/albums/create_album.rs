@@ -78,6 +78,7 @@ impl Command for CreateAlbum {
         Ok(CreateAlbum { name, members_of: page.get("members_of")? }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = EnteredAlbum;
 
     fn access(&self) -> Access {
@@ -88,22 +89,22 @@ impl Command for CreateAlbum {
         true
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // This comes first, so that a mistyped name leaves no album behind.
         let members = match self.members_of {
-            Some(earlier) => Some(node.with(move |node| other_members(node, &earlier)).await??),
+            Some(earlier) => Some(call.node.with(move |node| other_members(node, &earlier)).await??),
             None => None,
         };
 
-        let album = create(node, &self.name).await?;
+        let album = create(call.node, &self.name).await?;
         let let_in = match members {
-            Some(members) => Some(let_in(node, album, members).await?),
+            Some(members) => Some(let_in(call.node, album, members).await?),
             None => None,
         };
 
         // Tells the central server, which keeps a list of each album's members.
-        central::announce_members(node, album).await;
-        let entered = node.with(move |node| EnteredAlbum::read(node, album)).await??;
+        central::announce_members(call.node, album).await;
+        let entered = call.node.with(move |node| EnteredAlbum::read(node, album)).await??;
         Ok(EnteredAlbum { created: true, let_in, ..entered })
     }
 }

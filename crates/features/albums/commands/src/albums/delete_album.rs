@@ -28,14 +28,12 @@ impl Typed for Arguments {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::FlagOrArgument;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(DeleteAlbum { album: super::named_album(&self.name, context)? }.into()))
+        Ok(DoorTask::Ask(DeleteAlbum {}.in_album(super::named_album(&self.name, context)?).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct DeleteAlbum {
-    pub album: Option<String>,
-}
+pub struct DeleteAlbum {}
 
 impl Command for DeleteAlbum {
     const NAME: &str = "delete-album";
@@ -45,18 +43,19 @@ impl Command for DeleteAlbum {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] =
-        &[PageRule::at_home("delete-album", |page| Ok(DeleteAlbum { album: page.album()? }.into()))];
+        &[PageRule::at_home("delete-album", |page| Ok(DeleteAlbum {}.in_album(page.album()?).into()))];
 
+    type Scope = OfAlbum;
     type Reply = ChangedAlbum;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let plan = |node: &Node, album: &Album| {
             Ok(set_note(node, album, Field::Deleted, None, Some(YES.to_owned())))
         };
-        let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
-        let only_here = OnlyHere::read(node, id).await?;
+        let id = call.node.with(move |node| node.album(call.album.as_deref()).map(Album::id)).await??;
+        let only_here = OnlyHere::read(call.node, id).await?;
 
-        let reply = change_album(node, Some(id.hex()), AlbumPart::Deleted, plan).await?;
+        let reply = change_album(call.node, Some(id.hex()), AlbumPart::Deleted, plan).await?;
         Ok(ChangedAlbum { only_here, ..reply })
     }
 }

@@ -27,13 +27,12 @@ pub struct Arguments {
 impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let text = (!self.clear).then(|| self.text.join(" "));
-        Ok(DoorTask::Ask(DescribeAlbum { album: context.album(), text }.into()))
+        Ok(DoorTask::Ask(DescribeAlbum { text }.in_album(context.album()).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct DescribeAlbum {
-    pub album: Option<String>,
     /// `None` clears it.
     pub text: Option<String>,
 }
@@ -46,17 +45,18 @@ impl Command for DescribeAlbum {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("describe-album", |page| {
-        Ok(DescribeAlbum { album: page.album()?, text: page.get("text")? }.into())
+        Ok(DescribeAlbum { text: page.get("text")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = ChangedAlbum;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let text = self.text.map(|text| note::words(&text)).transpose().map_err(text_failure)?;
         let plan = |node: &Node, album: &Album| {
             Ok(set_note(node, album, Field::Description, album.description(), text))
         };
-        change_album(node, self.album, AlbumPart::Description, plan).await
+        change_album(call.node, call.album, AlbumPart::Description, plan).await
     }
 }
 

@@ -12,17 +12,13 @@ use commands_core::prelude::*;
 #[command(after_help = "Example:
   calotype leave-album
   /leaveAlbum")]
-pub struct LeaveAlbum {
-    /// The album that the prompt is in; `None`: the current one.
-    #[arg(skip)]
-    pub album: Option<String>,
-}
+pub struct LeaveAlbum {}
 
 impl Typed for LeaveAlbum {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Self { album: context.prompt_album() }.into()))
+        Ok(DoorTask::Ask(Self {}.in_album(context.prompt_album()).into()))
     }
 }
 
@@ -31,11 +27,12 @@ impl Command for LeaveAlbum {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let album = node.with(move |node| super::album_of_prompt(node, self.album.as_deref())).await?;
-        close_album(node, album).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let album = call.node.with(move |node| super::album_of_prompt(node, call.album.as_deref())).await?;
+        close_album(call.node, album).await
     }
 }
 

@@ -22,11 +22,7 @@ use commands_core::selection::twins;
 #[command(after_help = "Example:
   calotype list
   /list")]
-pub struct List {
-    /// The album that the prompt is in; `None`: the current one.
-    #[arg(skip)]
-    pub album: Option<String>,
-}
+pub struct List {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Albums {
@@ -69,16 +65,17 @@ impl Command for List {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
-    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("list", |_| Ok(List { album: None }.into()))];
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("list", |_| Ok(List {}.in_current_album().into()))];
 
+    type Scope = OfAlbum;
     type Reply = Albums;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // If the central does not answer, its last list is used. Only a node that is ending makes this fail.
-        refresh_album_list(node).await?;
+        refresh_album_list(call.node).await?;
 
         let read = move |node: &mut Node| {
-            let current = super::album_of_prompt(node, self.album.as_deref());
+            let current = super::album_of_prompt(node, call.album.as_deref());
             let mut albums = known_albums(node);
             for entry in &mut albums {
                 let id = AlbumId::from_hex(&entry.album_id);
@@ -91,7 +88,7 @@ impl Command for List {
             let quitting = node::albums::unheard_quits(node).map(|album| album.name().to_owned()).collect();
             Albums { albums, quitting, successions: succession_notes::quick(node) }
         };
-        node.with(read).await
+        call.node.with(read).await
     }
 }
 
@@ -99,7 +96,7 @@ impl Typed for List {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Self { album: context.prompt_album() }.into()))
+        Ok(DoorTask::Ask(Self {}.in_album(context.prompt_album()).into()))
     }
 }
 

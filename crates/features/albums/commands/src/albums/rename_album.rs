@@ -23,13 +23,12 @@ pub struct Arguments {
 impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let name = check::album_name(&self.name.join(" "))?;
-        Ok(DoorTask::Ask(RenameAlbum { album: context.album(), name }.into()))
+        Ok(DoorTask::Ask(RenameAlbum { name }.in_album(context.album()).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RenameAlbum {
-    pub album: Option<String>,
     pub name: String,
 }
 
@@ -40,12 +39,13 @@ impl Command for RenameAlbum {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("rename-album", |page| {
-        Ok(RenameAlbum { album: page.album()?, name: page.get("name")? }.into())
+        Ok(RenameAlbum { name: page.get("name")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = ChangedAlbum;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let name = check::album_name(&self.name)?;
         let plan = move |node: &Node, album: &Album| {
             if album.name() != name {
@@ -60,6 +60,6 @@ impl Command for RenameAlbum {
                 removes: album.setting_ids(),
             })
         };
-        change_album(node, self.album, AlbumPart::Name, plan).await
+        change_album(call.node, call.album, AlbumPart::Name, plan).await
     }
 }

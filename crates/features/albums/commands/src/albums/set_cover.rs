@@ -28,13 +28,12 @@ impl Typed for Arguments {
     arguments_are!([One(Image)]);
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(SetCover { album: context.album(), name: self.name }.into()))
+        Ok(DoorTask::Ask(SetCover { name: self.name }.in_album(context.album()).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SetCover {
-    pub album: Option<String>,
     /// `None` clears it.
     pub name: Option<String>,
 }
@@ -48,13 +47,15 @@ impl Command for SetCover {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-cover", |page| {
-        Ok(SetCover { album: page.album()?, name: page.if_chosen(PageInput::one_image)? }.into())
+        Ok(SetCover { name: page.if_chosen(PageInput::one_image)? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = ChangedAlbum;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, name } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { name } = self;
+        let album = call.album;
         let plan = |node: &Node, album: &Album| {
             let view = name.map(|name| image_named(album, &name)).transpose()?;
             let present = album.cover().map(|file| file.hex());
@@ -66,6 +67,6 @@ impl Command for SetCover {
                 view.map(|view| view.image.hash.hex()),
             ))
         };
-        change_album(node, album, AlbumPart::Cover, plan).await
+        change_album(call.node, album, AlbumPart::Cover, plan).await
     }
 }

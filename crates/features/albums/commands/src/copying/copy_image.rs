@@ -32,13 +32,12 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (which, to, comments) = self.images.into_parts("\0/copyImage sunset.jpg --to best")?;
-        Ok(DoorTask::Ask(CopyImage { album: context.album(), which, to, comments }.into()))
+        Ok(DoorTask::Ask(CopyImage { which, to, comments }.in_album(context.album()).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CopyImage {
-    pub album: Option<String>,
     pub which: ImageChoice,
     pub to: String,
     pub comments: Option<WhoseComments>,
@@ -47,29 +46,32 @@ pub struct CopyImage {
 impl Command for CopyImage {
     const NAME: &str = "copy-image";
     const ACCESS: Access = Access::PairedTemporarily;
-    const REVEALS: Reveals<Self> =
-        Reveals::CutParts(|request, node| Transfer::of_copy(request.clone()).uncovered(node));
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, label, node| {
+        Transfer::of_copy(label.map(str::to_owned), request.clone()).uncovered(node)
+    });
     selects_by!(which.select);
     completes_names_in!(which.names);
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("copy-image", |page| {
         let which = super::photos_to_transfer(page)?;
-        Ok(CopyImage { album: page.album()?, which, to: page.get("to")?, comments: page.get("comments")? }
+        Ok(CopyImage { which, to: page.get("to")?, comments: page.get("comments")? }
+            .in_album(page.album()?)
             .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = CopiedImages;
 
     fn changes(&self) -> bool {
         true
     }
 
-    fn album(&self) -> Option<&str> {
+    fn album_in_arguments(&self) -> Option<&str> {
         Some(&self.to)
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        super::copy(node, Transfer::of_copy(self), progress_sender).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        super::copy(call.node, Transfer::of_copy(call.album, self), call.progress).await
     }
 }

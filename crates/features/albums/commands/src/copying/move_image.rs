@@ -25,13 +25,12 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (which, to, comments) = self.images.into_parts("\0/moveImage sunset.jpg --to family")?;
-        Ok(DoorTask::Ask(MoveImage { album: context.album(), which, to, comments }.into()))
+        Ok(DoorTask::Ask(MoveImage { which, to, comments }.in_album(context.album()).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MoveImage {
-    pub album: Option<String>,
     pub which: ImageChoice,
     pub to: String,
     pub comments: Option<WhoseComments>,
@@ -40,22 +39,25 @@ pub struct MoveImage {
 impl Command for MoveImage {
     const NAME: &str = "move-image";
     const ACCESS: Access = Access::PairedTemporarily;
-    const REVEALS: Reveals<Self> =
-        Reveals::CutParts(|request, node| Transfer::of_move(request.clone()).uncovered(node));
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, label, node| {
+        Transfer::of_move(label.map(str::to_owned), request.clone()).uncovered(node)
+    });
     deletes_by_names_in!(which.names);
     selects_by!(which.select);
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("move-image", |page| {
         let which = super::photos_to_transfer(page)?;
-        Ok(MoveImage { album: page.album()?, which, to: page.get("to")?, comments: page.get("comments")? }
+        Ok(MoveImage { which, to: page.get("to")?, comments: page.get("comments")? }
+            .in_album(page.album()?)
             .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = CopiedImages;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        super::copy(node, Transfer::of_move(self), progress_sender).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        super::copy(call.node, Transfer::of_move(call.album, self), call.progress).await
     }
 }

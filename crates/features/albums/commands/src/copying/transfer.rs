@@ -30,11 +30,11 @@ pub(super) struct Transfer {
 }
 
 impl Transfer {
-    pub(super) fn of_copy(CopyImage { album, which, to, comments }: CopyImage) -> Self {
+    pub(super) fn of_copy(album: Option<String>, CopyImage { which, to, comments }: CopyImage) -> Self {
         Transfer { album, which, to, is_move: false, comments }
     }
 
-    pub(super) fn of_move(MoveImage { album, which, to, comments }: MoveImage) -> Self {
+    pub(super) fn of_move(album: Option<String>, MoveImage { which, to, comments }: MoveImage) -> Self {
         Transfer { album, which, to, is_move: true, comments }
     }
 }

@@ -34,8 +34,6 @@ const DAY_LENGTH: usize = 10;
   /setDate --by ben --align IMG_0007.JPG DSC_0012.JPG
   /setDate 'scan_*' --to 1974-08-17")]
 pub struct SetDate {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Names of images, or patterns
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
@@ -67,7 +65,7 @@ impl Typed for SetDate {
     arguments_are!([Many(Image)]);
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Self { album: self.albums.label(context), ..self }.into()))
+        Ok(DoorTask::Ask(Self { ..self }.in_album(self.albums.label(context)).into()))
     }
 }
 
@@ -97,13 +95,14 @@ impl Command for SetDate {
         }
 
         let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
-        Ok(SetDate { album, to, shift, clear, select, in_sight, ..SetDate::default() }.into())
+        Ok(SetDate { to, shift, clear, select, in_sight, ..SetDate::default() }.in_album(album).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
-        Some(TypedNames::new(&self.album, self.names.iter_mut().chain(&mut self.align)))
+        Some(TypedNames::new(self.names.iter_mut().chain(&mut self.align)))
     }
 
     fn for_photos(&self) -> Option<ForPhotos> {
@@ -112,7 +111,7 @@ impl Command for SetDate {
         Some(ForPhotos { command: "set-date", fields, which })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // clap has checked these, but anything can be written to the socket.
         let refusal = |hint: String| {
             Failure::new(Code::Usage, "the date cannot be read", hint).because(Reason::UnreadableDate)
@@ -121,7 +120,7 @@ impl Command for SetDate {
         let shift = self.shift.as_deref().map(parse_shift).transpose().map_err(refusal)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
         let which = which.refuse_if_empty("\0/setDate scan.jpg --to 1974-08-17")?;
-        write_notes(node, self.album, Field::Taken, move |node, album, plan| {
+        write_notes(call.node, call.album, Field::Taken, move |node, album, plan| {
             let stacks = which.select.stacks_that_count(node, album);
             let mut views = which.find_chosen(node, album)?;
             // A film without a date, or with one in UTC, is selected by that of its photo.

@@ -20,8 +20,6 @@ const MONTHS: [&str; 12] =
   calotype timeline --tag beach
   /timeline")]
 pub struct Timeline {
-    #[arg(skip)]
-    pub album: Option<String>,
     #[command(flatten)]
     #[serde(skip)]
     pub all: AllAlbumsFlag,
@@ -34,9 +32,9 @@ pub struct Timeline {
 }
 
 impl Typed for Timeline {
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = self.all.label(context);
-        Ok(DoorTask::Ask(self.into()))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.all.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
     }
 }
 
@@ -67,14 +65,15 @@ impl Command for Timeline {
 
     selects_by!(select);
 
+    type Scope = OfAlbum;
     type Reply = ImageCounts;
 
     fn lay_out(&mut self, layout: Layout) {
         self.select.stacks = self.stacks.or(layout.is_for_person);
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let meant = Meant::by(node, self.album.clone()).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let meant = Meant::by(call.node, call.album.clone()).await?;
         let count = move |shelf: &Shelf<'_>| {
             let mut counts = ImageCounts { album: shelf.name(), total: 0, undated: 0, years: Vec::new() };
             let (node, Some(album)) = (shelf.node, shelf.single()) else {
@@ -100,7 +99,7 @@ impl Command for Timeline {
             }
             Ok(counts)
         };
-        meant.read(node, count).await
+        meant.read(call.node, count).await
     }
 }
 

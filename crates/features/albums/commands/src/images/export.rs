@@ -174,7 +174,7 @@ impl Typed for Arguments {
             // A page shows a stack as one image, whoever reads the report.
             let select = SelectFlags { stacks: self.stacks.or(true), ..self.select };
             let dir = paths::resolve_path(dir, context)?;
-            return Ok(DoorTask::Ask(ExportWeb { album: context.album(), dir, select }.into()));
+            return Ok(DoorTask::Ask(ExportWeb { dir, select }.in_album(context.album()).into()));
         }
         let wishes = self.wishes();
         if self.force && wishes.is_none() {
@@ -187,19 +187,21 @@ impl Typed for Arguments {
         let is_archive = self.zip.is_some();
         let dir = paths::resolve_path(&self.zip.or(self.dir).unwrap_or_default(), context)?;
 
-        let export = Export { album: context.album(), dir, is_archive, select, layout: self.layout };
+        let export = Export { dir, is_archive, select, layout: self.layout };
+        let album = context.album();
         Ok(match wishes {
-            Some(wishes) => DoorTask::Ask(ExportShown { export, wishes, pattern, force: self.force }.into()),
+            Some(wishes) => DoorTask::Ask(
+                ExportShown { export, wishes, pattern, force: self.force }.in_album(album).into(),
+            ),
             None if self.all_albums => DoorTask::Ask(ExportTree::instead_of(export)?.into()),
-            None if self.follow => DoorTask::Follow(export.into()),
-            None => DoorTask::Ask(export.into()),
+            None if self.follow => DoorTask::Follow(export.in_album(album).into()),
+            None => DoorTask::Ask(export.in_album(album).into()),
         })
     }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Export {
-    pub album: Option<String>,
     /// The folder, or the archive.
     pub dir: PathBuf,
     pub is_archive: bool,
@@ -253,10 +255,11 @@ impl Command for Export {
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
+    type Scope = OfAlbum;
     type Reply = ExportReport;
 
-    fn one_album(&self) -> Option<OneAlbum> {
-        (!self.is_archive).then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::ReadsFiles })
+    fn album_use(&self) -> Option<AlbumUse> {
+        (!self.is_archive).then_some(AlbumUse::ReadsFiles)
     }
 
     fn typed_file(&self) -> Option<TypedFile> {
@@ -264,17 +267,18 @@ impl Command for Export {
     }
 
     /// If some images are missing or clash, it returns a failure (exit code 7) that carries the report.
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album: label, dir, is_archive, select, layout } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { dir, is_archive, select, layout } = self;
+        let label = call.album;
         let watched =
-            if is_archive { None } else { Some(WatchedForOthers::find(node, label.clone()).await?) };
+            if is_archive { None } else { Some(WatchedForOthers::find(call.node, label.clone()).await?) };
 
         let find_images = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
             let images = chosen_images(node, album, &select, layout)?;
             Ok::<_, Failure>((album.name().to_owned(), node.predecessors_of(album.id()), images))
         };
-        let (album, former_albums, images) = node.read_snapshot(find_images).await??;
+        let (album, former_albums, images) = call.node.read_snapshot(find_images).await??;
         if images.is_empty() && is_archive {
             return Err(nothing_to_pack(&album));
         }
@@ -282,11 +286,18 @@ impl Command for Export {
         let report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
         if let Some(watched) = watched {
             let open_folder = move || watched.open_export(dir).map(|folder| folder.continuing(former_albums));
-            return write_images(node, progress_sender, images, ExportPurpose::Archive, open_folder, report)
-                .await;
+            return write_images(
+                call.node,
+                call.progress,
+                images,
+                ExportPurpose::Archive,
+                open_folder,
+                report,
+            )
+            .await;
         }
         let open_archive = move || ArchiveWriter::open(dir);
-        write_images(node, progress_sender, images, ExportPurpose::Archive, open_archive, report).await
+        write_images(call.node, call.progress, images, ExportPurpose::Archive, open_archive, report).await
     }
 }
 

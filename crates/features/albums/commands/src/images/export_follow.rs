@@ -58,9 +58,10 @@ impl Command for ExportRound {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = ExportReport;
 
-    fn selection(&mut self) -> Option<(Option<&str>, &mut commands_core::selection::select::SelectFlags)> {
+    fn selection(&mut self) -> Option<&mut commands_core::selection::select::SelectFlags> {
         self.export.selection()
     }
 
@@ -69,28 +70,28 @@ impl Command for ExportRound {
         !self.is_first
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { export: Export { album, dir, select, layout, .. }, run, is_first } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { export: Export { dir, select, layout, .. }, run, is_first } = self;
         let choose = move |node: &Snapshot| {
             // The album may have been continued since the last round.
-            let album = album_here(node, node.followed(node.album(album.as_deref())?.id()))?;
+            let album = album_here(node, node.followed(node.album(call.album.as_deref())?.id()))?;
             let images = chosen_images(node, album, &select, layout)?;
             Ok::<_, Failure>((album.id(), album.name().to_owned(), album.received(), images))
         };
-        let (id, album, ops, images) = node.read_snapshot(choose).await??;
+        let (id, album, ops, images) = call.node.read_snapshot(choose).await??;
         let report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
 
-        let former = node.with(move |node| former_albums(node, id)).await?;
-        let watched = WatchedForOthers::find(node, Some(id.hex())).await?;
+        let former = call.node.with(move |node| former_albums(node, id)).await?;
+        let watched = WatchedForOthers::find(call.node, Some(id.hex())).await?;
         let open = move || {
             watched.refuse_watched(&dir)?;
             FollowedFolder::open(dir, id, &former, run, is_first)
         };
         let folder = blocking(open).await?;
-        let lost = lost_originals(node, id).await?;
+        let lost = lost_originals(call.node, id).await?;
 
         let RoundOutcome { mut report, cleared, .. } =
-            bring_up_to_date(node, id, folder, images, lost, report, progress_sender).await?;
+            bring_up_to_date(call.node, id, folder, images, lost, report, call.progress).await?;
         report.follow = Some(Box::new(Followed { album_id: id.hex(), ops, cleared }));
         Ok(report)
     }
@@ -180,10 +181,11 @@ impl Command for AwaitChange {
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let id = node.with(move |node| node.album_id(Some(&self.album_id))).await??;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let id = call.node.with(move |node| node.album_id(Some(&self.album_id))).await??;
         let deadline = std::time::Instant::now() + Duration::from_secs(self.seconds_max.into());
         let ops = self.ops;
         let is_unchanged = move |node: &mut Node| {
@@ -191,8 +193,8 @@ impl Command for AwaitChange {
         };
 
         while std::time::Instant::now() < deadline
-            && !progress_sender.is_closed()
-            && node.with(is_unchanged).await??
+            && !call.progress.is_closed()
+            && call.node.with(is_unchanged).await??
         {
             tokio::time::sleep(LOOK_INTERVAL).await;
         }

@@ -48,9 +48,10 @@ impl Command for ExportShown {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
+    type Scope = OfAlbum;
     type Reply = ExportReport;
 
-    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
+    fn selection(&mut self) -> Option<&mut SelectFlags> {
         self.export.selection()
     }
 
@@ -58,37 +59,37 @@ impl Command for ExportShown {
         self.export.typed_file()
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let (path, is_archive) = (self.export.dir.clone(), self.export.is_archive);
         let pattern = self.pattern.as_ref().map(|pattern| pattern.text().to_owned());
         let (wishes, force) = (self.wishes, self.force);
         let list = move |node: &Snapshot| {
-            let album = node.album(self.export.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let listing = self.list(node, album)?;
             let photos =
                 listing.images.iter().map(|(image, _)| (image.file.name.clone(), image.named_file(album)));
             Ok::<_, Failure>((album.id(), BTreeMap::from_iter(photos), listing))
         };
-        let (album, photos_by_name, listing) = node.read_snapshot(list).await??;
+        let (album, photos_by_name, listing) = call.node.read_snapshot(list).await??;
 
         if is_archive {
             if listing.images.is_empty() && listing.report.refused.is_empty() {
                 return Err(nothing_to_pack(&listing.report.album));
             }
             let writer = blocking(move || ArchiveWriter::open(path)).await?;
-            return Box::pin(write(node, writer, listing, progress_sender)).await;
+            return Box::pin(write(call.node, writer, listing, call.progress)).await;
         }
 
-        let watched = WatchedForOthers::find(node, Some(album.hex())).await?;
+        let watched = WatchedForOthers::find(call.node, Some(album.hex())).await?;
         let dir = path.clone();
         let folder = blocking(move || watched.open_export(dir)).await?;
         let order = Order { dir: path, wishes, pattern, force, wanted: photos_by_name };
-        let delivery = Delivery::begin(node, album, order).await?;
+        let delivery = Delivery::begin(call.node, album, order).await?;
         let writer = DeliveryWriter::new(delivery.clone(), folder)?;
-        let result = Box::pin(write(node, writer, listing, progress_sender)).await;
+        let result = Box::pin(write(call.node, writer, listing, call.progress)).await;
 
         let Leftovers { deleted, not_updated, not_deleted } =
-            delivery.finish(progress_sender.is_closed()).await?;
+            delivery.finish(call.progress.is_closed()).await?;
         let with_leftovers = |report| ExportReport { deleted, not_updated, not_deleted, ..report };
         match result {
             Ok(report) => Ok(with_leftovers(report)),

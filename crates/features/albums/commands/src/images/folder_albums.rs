@@ -41,8 +41,8 @@ pub(super) async fn add_as_albums(
             Some(id) => id,
             None => create(node, &name).await?,
         };
-        let add = AddImage { album: Some(id.hex()), paths: vec![folder.clone()], ..request.clone() };
-        let (report, _) = add.add_files(FoundBy::User, node, progress_sender).await?;
+        let add = AddImage { paths: vec![folder.clone()], ..request.clone() };
+        let (report, _) = add.add_files(Some(id.hex()), FoundBy::User, node, progress_sender).await?;
 
         central::announce_members(node, id).await;
         albums.push(report);

@@ -33,8 +33,6 @@ use commands_core::selection::select::{SelectFlags, SelectedImages, Sort, StackF
   /getImages --taken 2024-07..2024-08 --tag beach
   /getImages --by bob --name 'IMG*' --since 2026-01-01")]
 pub struct GetImages {
-    #[arg(skip)]
-    pub album: Option<String>,
     #[command(flatten)]
     #[serde(skip)]
     pub all: AllAlbumsFlag,
@@ -50,9 +48,9 @@ pub struct GetImages {
 }
 
 impl Typed for GetImages {
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = self.all.label(context);
-        Ok(DoorTask::Ask(self.into()))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.all.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
     }
 }
 
@@ -132,6 +130,7 @@ impl Command for GetImages {
 
     selects_by!(select);
 
+    type Scope = OfAlbum;
     type Reply = Images;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -140,18 +139,19 @@ impl Command for GetImages {
 
     fn next_page(&self, page: &Images) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;
-        let album = self.album.clone();
-        Some(Self { album, select, at: self.at.clone(), ..*self })
+
+        Some(Self { select, at: self.at.clone(), ..*self })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, select, at, .. } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { select, at, .. } = self;
+        let album = call.album;
         if at.is_some() {
             refuse_for_the_past(album.as_deref(), &select)?;
             let read_images = move |node: &Snapshot, album: &Album| {
                 Ok(Images::of(node, album, select.find(node, album)?, &select))
             };
-            return read_album_at(node, album, at, read_images).await;
+            return read_album_at(call.node, album, at, read_images).await;
         }
 
         let read_images = move |shelf: &Shelf<'_>| {
@@ -163,7 +163,7 @@ impl Command for GetImages {
             let recoverable = Recoverable::among(shelf.node, &list.images);
             Ok(Images { recoverable, ..list })
         };
-        Meant::by(node, album).await?.read(node, read_images).await
+        Meant::by(call.node, album).await?.read(call.node, read_images).await
     }
 }
 

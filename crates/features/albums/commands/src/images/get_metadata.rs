@@ -26,8 +26,6 @@ const LINES_PER_IMAGE: usize = 6;
   /getMetadata
   /getMetadata --name 'IMG*' --by bob")]
 pub struct GetMetadata {
-    #[arg(skip)]
-    pub album: Option<String>,
     #[command(flatten)]
     pub select: SelectFlags,
     /// Show the album as it was at a change's ID or a time, or as a member has it (see /diff)
@@ -36,7 +34,7 @@ pub struct GetMetadata {
 }
 
 impl Typed for GetMetadata {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -80,6 +78,7 @@ impl Command for GetMetadata {
 
     selects_by!(select);
 
+    type Scope = OfAlbum;
     type Reply = Metadata;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -89,12 +88,12 @@ impl Command for GetMetadata {
 
     fn next_page(&self, page: &Metadata) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;
-        let album = self.album.clone();
-        Some(Self { album, select, at: self.at.clone() })
+
+        Some(Self { select, at: self.at.clone() })
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (label, at) = (self.album.clone(), self.at.clone());
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (label, at) = (call.album.clone(), self.at.clone());
         if at.is_some() {
             super::get_images::refuse_for_the_past(label.as_deref(), &self.select)?;
         }
@@ -125,8 +124,8 @@ impl Command for GetMetadata {
             };
             Ok::<_, Failure>((metadata, album.id(), images))
         };
-        let (metadata, album, images) = read_album_at(node, label, at, read_metadata).await?;
-        let facts = camera_facts::read(node, album, &images, progress_sender).await;
+        let (metadata, album, images) = read_album_at(call.node, label, at, read_metadata).await?;
+        let facts = camera_facts::read(call.node, album, &images, call.progress).await;
         let images = images.into_iter().zip(facts).map(|(image, facts)| DescribedImage { image, facts });
         Ok(Metadata { images: images.collect(), ..metadata })
     }

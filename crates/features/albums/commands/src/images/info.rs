@@ -34,15 +34,13 @@ const SEARCHED_BYTES: u64 = 1 << 20;
   calotype info sunset.jpg --json
   /info sunset.jpg")]
 pub struct Info {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of the image
     pub name: String,
 }
 
 impl Typed for Info {
     arguments_are!([One(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -91,15 +89,16 @@ impl Command for Info {
     completes_names_in!(name);
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("info", |page| {
-        Ok(Info { album: page.album()?, name: page.one_image()? }.into())
+        Ok(Info { name: page.one_image()? }.in_album(page.album()?).into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = ImageInfo;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read_details = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let view = image_named(album, &self.name)?;
             let details = details_of(node, album, &view);
             let overruled = OverruledWork::at_photo(node, album, &view);
@@ -127,11 +126,11 @@ impl Command for Info {
             ))
         };
         let (album, details, added, taken_from, place_from, overruled, carried, recoverable) =
-            node.read_snapshot(read_details).await??;
+            call.node.read_snapshot(read_details).await??;
         let facts =
-            camera_facts::read(node, album, std::slice::from_ref(&details.image), progress_sender).await;
+            camera_facts::read(call.node, album, std::slice::from_ref(&details.image), call.progress).await;
         let PlaceAndCamera { place, position, camera } = facts.into_iter().next().unwrap_or_default();
-        let (blobs, file) = (node.blobs.clone(), added.hash);
+        let (blobs, file) = (call.node.blobs.clone(), added.hash);
         let read_camera = move || Some(codec::Camera::read(&read_ends(&blobs.path(&file.0)?).ok()?));
         let codec::Camera { make, model, lens, seconds, aperture, iso, focal_length, .. } =
             blocking(read_camera).await.unwrap_or_default();

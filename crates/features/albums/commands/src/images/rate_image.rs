@@ -51,14 +51,15 @@ impl Typed for Arguments {
         let (album, which) =
             (self.albums.label(context), ImageChoice { names: self.words, select: self.select });
         Ok(DoorTask::Ask(
-            RateImage { album, which: which.refuse_if_empty("\0/rateImage sunset.jpg 5")?, stars }.into(),
+            RateImage { which: which.refuse_if_empty("\0/rateImage sunset.jpg 5")?, stars }
+                .in_album(album)
+                .into(),
         ))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RateImage {
-    pub album: Option<String>,
     pub which: ImageChoice,
     pub stars: Stars,
 }
@@ -91,9 +92,9 @@ fn corrected_line(words: &[String]) -> String {
 }
 
 impl RateImage {
-    /// Rates an image of the current album; `None` takes this user's rating back.
+    /// `None` takes this user's rating back.
     pub fn new(name: impl Into<String>, stars: Option<u8>) -> Self {
-        Self { album: None, which: ImageChoice::from_names(vec![name.into()]), stars: Stars(stars) }
+        Self { which: ImageChoice::from_names(vec![name.into()]), stars: Stars(stars) }
     }
 }
 
@@ -139,6 +140,7 @@ impl Command for RateImage {
     completes_names_in!(which.names);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = RateReply;
 
     fn for_photos(&self) -> Option<ForPhotos> {
@@ -146,12 +148,12 @@ impl Command for RateImage {
         Some(ForPhotos { command: "rate", fields: json!({"stars": self.stars}), which })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let is_single_name = match super::only_name(&self.which) {
-            Some(name) => means_one_image(node, self.album.as_deref(), name).await?,
+            Some(name) => means_one_image(call.node, call.album.as_deref(), name).await?,
             None => false,
         };
-        let mut ratings = rate_images(node, self.album, self.which, self.stars).await?;
+        let mut ratings = rate_images(call.node, call.album, self.which, self.stars).await?;
 
         // The answer to a pattern is a list, also if it matches a single image.
         Ok(match ratings.rated.pop_if(|_| is_single_name) {

@@ -52,13 +52,12 @@ impl Typed for Arguments {
         let (album, which) =
             (self.albums.label(context), ImageChoice { names: self.names, select: self.select });
         let (stacks, which) = (self.stacks.are_taken(), which.refuse_if_empty("\0/removeImage sunset.jpg")?);
-        Ok(DoorTask::Ask(RemoveImage { album, which: which.with_stacks(stacks) }.into()))
+        Ok(DoorTask::Ask(RemoveImage { which: which.with_stacks(stacks) }.in_album(album).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RemoveImage {
-    pub album: Option<String>,
     pub which: ImageChoice,
 }
 
@@ -97,30 +96,33 @@ reply_forms! {
 impl Command for RemoveImage {
     const NAME: &str = "remove-image";
     const ACCESS: Access = Access::PairedTemporarily;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
-        uncovered_by_removal(node, node.album(request.album.as_deref())?, &request.which)
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, label, node| {
+        uncovered_by_removal(node, node.album(label)?, &request.which)
     });
     deletes_by_names_in!(which.names);
     selects_by!(which.select);
     needs_one_album!(Edits);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = RemoveReply;
 
     fn for_photos(&self) -> Option<ForPhotos> {
         Some(ForPhotos { command: "remove", fields: json!({"stacks": true}), which: self.which.clone() })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let is_single_name = match super::only_name(&self.which) {
-            Some(name) => means_one_image(node, self.album.as_deref(), name).await?,
+            Some(name) => means_one_image(call.node, call.album.as_deref(), name).await?,
             None => false,
         };
 
-        let removal = match remove_images(node, self.album.clone(), self.which.clone()).await {
-            Err(failure) if failure.code == Code::NotFound && self.which.select.stacks => {
-                node.read_snapshot(move |node| self.earlier_removal(node)).await?.ok_or(failure)?
-            }
+        let removal = match remove_images(call.node, call.album.clone(), self.which.clone()).await {
+            Err(failure) if failure.code == Code::NotFound && self.which.select.stacks => call
+                .node
+                .read_snapshot(move |node| self.earlier_removal(call.album.as_deref(), node))
+                .await?
+                .ok_or(failure)?,
             result => result?,
         };
 
@@ -138,9 +140,9 @@ impl Command for RemoveImage {
 impl RemoveImage {
     /// The removal in which this user took the file along with its top. A script that removes each file of a list in turn must
     /// not fail at the second one of a stack.
-    fn earlier_removal(&self, node: &Snapshot) -> Option<RemovedImages> {
+    fn earlier_removal(&self, album_label: Option<&str>, node: &Snapshot) -> Option<RemovedImages> {
         let name = super::only_name(&self.which)?;
-        let album = node.album(self.album.as_deref()).ok()?;
+        let album = node.album(album_label).ok()?;
         let gone = album.gone();
         let Found::One(image) = removed_image_named(&gone, name) else { return None };
         let is_with_it = |other: &&GoneView| other.removal == image.removal;

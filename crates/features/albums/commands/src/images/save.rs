@@ -91,14 +91,17 @@ impl Typed for Arguments {
         let is_piped = typed_path == "-";
         Ok(DoorTask::Ask(match which.single_name() {
             Some(name) => {
-                let save = Save { album, name: name.to_owned(), path, force, stacks, purpose, is_piped };
+                let save =
+                    Save { name: name.to_owned(), path, force, stacks, purpose, is_piped }.in_album(album);
                 if is_piped {
                     return Ok(DoorTask::SaveToOutput(save.into()));
                 }
                 save.into()
             }
             None if is_piped => return Err(several_for_output()),
-            None => SaveImages { album, which: which.with_stacks(stacks), dir: path, force, purpose }.into(),
+            None => SaveImages { which: which.with_stacks(stacks), dir: path, force, purpose }
+                .in_album(album)
+                .into(),
         }))
     }
 }
@@ -119,7 +122,6 @@ fn ends_with_slash(path: &Path) -> bool {
 /// The request for a single image.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Save {
-    pub album: Option<String>,
     pub name: String,
     /// A file, or the folder to write into: an existing one, or a path that ends with a slash.
     pub path: PathBuf,
@@ -135,7 +137,6 @@ pub struct Save {
 /// The request for several images, which go into a folder.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct SaveImages {
-    pub album: Option<String>,
     pub which: ImageChoice,
     pub dir: PathBuf,
     pub force: bool,
@@ -174,34 +175,38 @@ impl Command for Save {
     needs_one_album!(ReadsFiles);
     completes_names_in!(name);
 
+    type Scope = OfAlbum;
     type Reply = SaveReply;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.path.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let is_pattern = !means_one_image(node, self.album.as_deref(), &self.name).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let is_pattern = !means_one_image(call.node, call.album.as_deref(), &self.name).await?;
         if is_pattern && self.is_piped {
             return Err(several_for_output());
         }
-        let request = self.clone();
+        let (request, label) = (self.clone(), call.album.clone());
         let StackOfOne { beneath: left, name_in_pair } = match is_pattern {
             true => StackOfOne::default(),
-            false => node.read_snapshot(move |node| request.find_stack(node)).await??,
+            false => {
+                call.node.read_snapshot(move |node| request.find_stack(label.as_deref(), node)).await??
+            }
         };
         if is_pattern || (self.is_into_folder() && !left.is_empty()) {
             let select = SelectFlags { stacks: self.stacks, twins: self.stacks, ..SelectFlags::default() };
             let which = ImageChoice { names: vec![self.name], select };
-            let Save { album, path: dir, force, purpose, .. } = self;
-            let request = SaveImages { album, which, dir, force, purpose };
-            return request.run(node, progress_sender).await.map(SaveReply::Many);
+            let Save { path: dir, force, purpose, .. } = self;
+            let album = call.album;
+            let request = SaveImages { which, dir, force, purpose }.in_album(album);
+            return request.run(call.node, call.progress).await.map(SaveReply::Many);
         }
 
         let is_into_folder = self.is_into_folder();
         let typed_format = versions::finishing::media_for(&self.path).ok().filter(|_| !is_into_folder);
-        let image = (self.album, self.name);
-        let picture = OnePicture::find(node, image, self.purpose, typed_format, progress_sender).await?;
+        let image = (call.album, self.name);
+        let picture = OnePicture::find(call.node, image, self.purpose, typed_format, call.progress).await?;
 
         let mut path = self.path;
         if is_into_folder {
@@ -218,7 +223,7 @@ impl Command for Save {
                 written.map_err(|error| io_failure(&path, error))?;
                 file.bytes.len() as u64
             }
-            None => copy_stored(node, &picture.image, path.clone(), self.force, progress_sender).await?,
+            None => copy_stored(call.node, &picture.image, path.clone(), self.force, call.progress).await?,
         };
 
         let (lacks_turn, first_frame_only) = (picture.lacks_turn(), picture.first_frame_only());
@@ -278,8 +283,8 @@ impl Save {
         ends_with_slash(&self.path) || self.path.is_dir()
     }
 
-    fn find_stack(&self, node: &Snapshot) -> Result<StackOfOne> {
-        let album = node.album(self.album.as_deref())?;
+    fn find_stack(&self, album_label: Option<&str>, node: &Snapshot) -> Result<StackOfOne> {
+        let album = node.album(album_label)?;
         let (view, stacks) = (image_named(album, &self.name)?, stacks::current(node, album));
         let beneath = stacks.extend(album, vec![view.clone()], Reach::Beneath).into_iter().skip(1);
         let is_edit = self.purpose != ExportPurpose::Archive && is_edited(album, &view.image.hash);
@@ -299,24 +304,25 @@ impl Command for SaveImages {
     needs_one_album!(ReadsFiles);
     completes_names_in!(which.names);
 
+    type Scope = OfAlbum;
     type Reply = ExportReport;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let (dir, force) = (self.dir.clone(), self.force);
-        let listing = node.read_snapshot(move |node| self.list(node)).await??;
+        let listing = call.node.read_snapshot(move |node| self.list(call.album.as_deref(), node)).await??;
 
         let writer = blocking(move || FolderWriter::open(dir, force)).await?;
-        Box::pin(write(node, writer, listing, progress_sender)).await
+        Box::pin(write(call.node, writer, listing, call.progress)).await
     }
 }
 
 impl SaveImages {
-    fn list(&self, node: &Snapshot) -> Result<Listing> {
-        let album = node.album(self.album.as_deref())?;
+    fn list(&self, album_label: Option<&str>, node: &Snapshot) -> Result<Listing> {
+        let album = node.album(album_label)?;
         let stacks = stacks::current(node, album);
         let mut chosen = self.which.find_stacked(node, album, Reach::Beneath)?;
 

@@ -68,7 +68,6 @@ impl Typed for Arguments {
 /// Asks to add files that appeared in the folder and are complete. Some of them may have been added before.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Appeared {
-    pub album: Option<String>,
     /// The watched folder, as text.
     pub folder: String,
     #[serde(with = "paths::any_encoding")]
@@ -83,10 +82,11 @@ impl Command for Appeared {
     const IS_UNATTENDED: bool = true;
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = AddedImages;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let mut notes = Notes::open(node, self.album).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let mut notes = Notes::open(call.node, call.album).await?;
         let album = notes.album();
 
         let paths = self.paths;
@@ -101,23 +101,28 @@ impl Command for Appeared {
             (notes, files)
         };
         let (mut notes, new_files) = blocking(find_new_files).await;
-        notes.store(node).await?;
+        notes.store(call.node).await?;
         if new_files.is_empty() {
             return Ok(AddedImages::default());
         }
 
-        let feed = FolderFeed::of(node, self.folder, album).await?;
-        feed.require_agreed(node).await?;
+        let feed = FolderFeed::of(call.node, self.folder, album).await?;
+        feed.require_agreed(call.node).await?;
 
         // If the whole command fails, nothing is noted, and the files are tried again. So they are if the user stops it.
         let paths = new_files.iter().map(|file| file.path.clone()).collect();
-        let add =
-            AddImage { album: Some(album.hex()), paths, strip_gps: self.strip_gps, ..AddImage::default() };
+        let add = AddImage { paths, strip_gps: self.strip_gps, ..AddImage::default() };
         let mut hashes = BTreeMap::new();
-        let adding =
-            add.add_noting_hashes(FoundBy::Watcher(feed.agreement), None, node, progress_sender, &mut hashes);
+        let adding = add.add_noting_hashes(
+            Some(album.hex()),
+            FoundBy::Watcher(feed.agreement),
+            None,
+            call.node,
+            call.progress,
+            &mut hashes,
+        );
         let (report, _) = Box::pin(adding).await?;
-        if progress_sender.is_closed() {
+        if call.progress.is_closed() {
             return report.into_result();
         }
 
@@ -134,10 +139,10 @@ impl Command for Appeared {
 
         // The notes are stored last. After a crash before that, the next start still knows the halves.
         if !grown_files.is_empty() {
-            Box::pin(remove_halves(node, album, grown_files)).await?;
-            report.added = with_present_names(node, album, &report.added).await?;
+            Box::pin(remove_halves(call.node, album, grown_files)).await?;
+            report.added = with_present_names(call.node, album, &report.added).await?;
         }
-        notes.store(node).await?;
+        notes.store(call.node).await?;
         report.into_result()
     }
 }

@@ -21,8 +21,6 @@ const SETTING: &str = "watch_folder";
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FindWatchedAlbum {
     pub dir: PathBuf,
-    /// The album of `--album`, or the one that the prompt shows.
-    pub album: Option<String>,
     /// The patterns of `--exclude`. The user is asked about one that may be mistyped.
     pub exclude: Vec<String>,
     /// The config.toml, if the folder is that of the setting.
@@ -47,24 +45,25 @@ impl Command for FindWatchedAlbum {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = WatchedAlbum;
 
     fn bears_mistyped_selection(&self) -> bool {
         false
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let album = match self.album {
-            Some(label) => album_named(node, label).await?,
-            None => album_by_files(node, self.dir.clone(), None, Fallback::Current).await?,
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let album = match call.album {
+            Some(label) => album_named(call.node, label).await?,
+            None => album_by_files(call.node, self.dir.clone(), None, Fallback::Current).await?,
         };
 
-        if let Some(feed) = begin_feed(node, &self.dir, &album, None).await? {
-            Box::pin(feed.require_consent(node)).await?;
+        if let Some(feed) = begin_feed(call.node, &self.dir, &album, None).await? {
+            Box::pin(feed.require_consent(call.node)).await?;
         }
         // The setting is changed only after a yes.
         if self.settings_file.is_some() {
-            begin_feed(node, &self.dir, &album, self.settings_file).await?;
+            begin_feed(call.node, &self.dir, &album, self.settings_file).await?;
         }
         Ok(album)
     }

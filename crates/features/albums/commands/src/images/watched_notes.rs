@@ -24,7 +24,6 @@ pub(crate) const NO_PICTURES: Space<[u8; 32], NoPicture> = Space::json("no-pictu
 /// Asks what a watcher has to do with these files.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct JudgeWatchedFiles {
-    pub album: Option<String>,
     #[serde(with = "paths::any_encoding")]
     pub paths: Vec<PathBuf>,
 }
@@ -74,10 +73,11 @@ impl Command for JudgeWatchedFiles {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_UNATTENDED: bool = true;
 
+    type Scope = OfAlbum;
     type Reply = FileVerdicts;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let mut notes = Notes::open(node, self.album).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let mut notes = Notes::open(call.node, call.album).await?;
 
         let judge_all = move || {
             let verdicts: Vec<FileVerdict> = self.paths.iter().map(|path| notes.judge(path)).collect();
@@ -85,7 +85,7 @@ impl Command for JudgeWatchedFiles {
         };
         let (mut notes, verdicts) = blocking(judge_all).await;
 
-        notes.store(node).await?;
+        notes.store(call.node).await?;
         Ok(FileVerdicts { verdicts })
     }
 }

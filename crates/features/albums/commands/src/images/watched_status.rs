@@ -21,10 +21,11 @@ impl Command for ReportNotAdded {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.jobs().note_not_added(&self.job, self.not_added);
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        call.node.jobs().note_not_added(&self.job, self.not_added);
         reply_done("noted")
     }
 }

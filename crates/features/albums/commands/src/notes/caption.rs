@@ -23,8 +23,6 @@ use commands_core::selection::select::{NoStacksFlag, SelectFlags};
   calotype caption 'IMG_00*' --clear
   /caption sunset.jpg Anna's last evening")]
 pub struct Caption {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of an image, or a pattern; then the caption
     #[arg(id = "words", value_names = ["NAME", "TEXT"], num_args = 1.., required_unless_present = "clear")]
     pub words: Vec<String>,
@@ -39,7 +37,7 @@ pub struct Caption {
 
 impl Typed for Caption {
     arguments_are!([One(Image), One(Text)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Caption {
@@ -52,28 +50,30 @@ impl Command for Caption {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("caption", |page| {
         Ok(Caption {
-            album: page.album()?,
             words: page.words()?,
             clear: page.get("clear")?,
             select: page.select()?,
             stacks: Default::default(),
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         if self.clear {
-            Some(TypedNames::new(&self.album, &mut self.words))
+            Some(TypedNames::new(&mut self.words))
         } else {
-            Some(TypedNames::before_text(&self.album, &mut self.words))
+            Some(TypedNames::before_text(&mut self.words))
         }
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, words, clear, select, stacks } = self;
-        write_notes(node, album, Field::Caption, move |node, album, plan| {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { words, clear, select, stacks } = self;
+        let album = call.album;
+        write_notes(call.node, album, Field::Caption, move |node, album, plan| {
             let stacked = stacks.apply(SelectFlags::default());
             let (views, caption) = if clear {
                 let which =

@@ -19,8 +19,6 @@ use commands_core::selection::select::SelectFlags;
   calotype comment sunset.jpg \"Who took this?\"
   /comment sunset.jpg That's my favourite")]
 pub struct Comment {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of an image, or a pattern; then the comment
     #[arg(id = "words", value_names = ["NAME", "TEXT"], num_args = 1.., required = true)]
     pub words: Vec<String>,
@@ -30,7 +28,7 @@ pub struct Comment {
 
 impl Typed for Comment {
     arguments_are!([One(Image), One(Text)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Comment {
@@ -42,18 +40,20 @@ impl Command for Comment {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("comment", |page| {
-        Ok(Comment { album: page.album()?, words: page.words()?, select: page.select()? }.into())
+        Ok(Comment { words: page.words()?, select: page.select()? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
-        Some(TypedNames::before_text(&self.album, &mut self.words))
+        Some(TypedNames::before_text(&mut self.words))
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, words, select } = self;
-        write_notes(node, album, Field::Comment, move |node, album, plan| {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { words, select } = self;
+        let album = call.album;
+        write_notes(call.node, album, Field::Comment, move |node, album, plan| {
             let example = "\0/comment sunset.jpg What a sky";
             let (views, text) = images_and_text(node, album, words, select, example)?;
             let comment = checked_words("comment", &text)?;

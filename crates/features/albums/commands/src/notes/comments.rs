@@ -17,8 +17,6 @@ use commands_core::selection::select::parse_count;
   calotype comments sunset.jpg --remove 2
   /comments sunset.jpg")]
 pub struct Comments {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of the image
     pub name: String,
     /// Remove the comment with this number
@@ -48,16 +46,17 @@ impl Command for Comments {
     needs_one_album!(ReadsFacts);
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("comments", |page| {
-        Ok(Comments { album: page.album()?, name: page.one_image()?, remove: page.get("remove")? }.into())
+        Ok(Comments { name: page.one_image()?, remove: page.get("remove")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = CommentList;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         if self.remove.is_some() {
             return None;
         }
-        Some(TypedNames::new(&self.album, [&mut self.name]))
+        Some(TypedNames::new([&mut self.name]))
     }
 
     fn only_looks(&self) -> bool {
@@ -68,17 +67,13 @@ impl Command for Comments {
         self.remove.is_some()
     }
 
-    fn album(&self) -> Option<&str> {
-        self.album.as_deref()
-    }
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let find = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             Ok::<_, Failure>((album.id(), image_named(album, &self.name)?, self))
         };
-        let (album, view, this) = node.read_snapshot(find).await??;
-        let (list, edit) = node.with(move |node| this.list_and_remove(node, album, view)).await??;
+        let (album, view, this) = call.node.read_snapshot(find).await??;
+        let (list, edit) = call.node.with(move |node| this.list_and_remove(node, album, view)).await??;
         let id = stored_command(edit).await?.map(|command| command.hex());
         Ok(CommentList { id, ..list })
     }
@@ -86,7 +81,7 @@ impl Command for Comments {
 
 impl Typed for Comments {
     arguments_are!([One(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Comments {

@@ -46,13 +46,12 @@ impl Typed for Arguments {
             return Err(Failure::new(Code::Usage, "an image and its new name are needed", hint));
         }
         let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) };
-        Ok(DoorTask::Ask(RenameImage { album: context.album(), which, new_name }.into()))
+        Ok(DoorTask::Ask(RenameImage { which, new_name }.in_album(context.album()).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RenameImage {
-    pub album: Option<String>,
     pub which: ImageChoice,
     pub new_name: String,
 }
@@ -67,20 +66,23 @@ impl Command for RenameImage {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("rename-image", |page| {
-        Ok(RenameImage { album: page.album()?, which: page.stacks()?, new_name: page.get("new_name")? }
+        Ok(RenameImage { which: page.stacks()?, new_name: page.get("new_name")? }
+            .in_album(page.album()?)
             .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
     fn typed_file(&self) -> Option<TypedFile> {
-        TypedFile::entry(&self.album, Some(&self.new_name))
+        TypedFile::entry(Some(&self.new_name))
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, which, new_name } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { which, new_name } = self;
+        let album = call.album;
         let typed = check::image_name(&new_name)?;
-        write_notes(node, album, Field::Name, move |node, album, plan| {
+        write_notes(call.node, album, Field::Name, move |node, album, plan| {
             let mut views = which.find_chosen(node, album)?;
             if which.select.sort.is_none() {
                 // Scans have no date, and the shell's `*` hands them over letter by letter.

@@ -32,8 +32,6 @@ const NAMED_MAX: usize = 4;
   calotype set-place hut.jpg --to 46.5586,7.8353
   /setPlace 'scan_*' --to Rome")]
 pub struct SetPlace {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Names of images, or patterns
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
@@ -58,7 +56,7 @@ impl Typed for SetPlace {
     arguments_are!([Many(Image)]);
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Self { album: self.albums.label(context), ..self }.into()))
+        Ok(DoorTask::Ask(Self { ..self }.in_album(self.albums.label(context)).into()))
     }
 }
 
@@ -74,9 +72,10 @@ impl Command for SetPlace {
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-place", |page| {
         let (to, clear) = (page.get("to")?, page.get("clear")?);
         let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
-        Ok(SetPlace { album, to, clear, select, in_sight, ..SetPlace::default() }.into())
+        Ok(SetPlace { to, clear, select, in_sight, ..SetPlace::default() }.in_album(album).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
     fn for_photos(&self) -> Option<ForPhotos> {
@@ -84,17 +83,17 @@ impl Command for SetPlace {
         Some(ForPhotos { command: "set-place", fields: json!({"to": self.to, "clear": self.clear}), which })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) };
         let which = which.refuse_if_empty("\0/setPlace scan.jpg --to Rome")?;
         let (place, names) = match (self.to, self.clear) {
             (Some(typed), false) => {
-                locate(node, typed).await.map(|(at, names)| (Some(note::place(at)), names))?
+                locate(call.node, typed).await.map(|(at, names)| (Some(note::place(at)), names))?
             }
             (None, true) => (None, Vec::new()),
             _ => return Err(Failure::new(Code::Usage, "a place is needed", "give one, or clear it")),
         };
-        write_notes(node, self.album, Field::Place, move |node, album, plan| {
+        write_notes(call.node, call.album, Field::Place, move |node, album, plan| {
             let stacks = which.select.stacks_that_count(node, album);
             for view in which.select.add_stacked(node, album, which.find_chosen(node, album)?, Reach::Beneath)
             {

@@ -26,8 +26,6 @@ use commands_core::selection::select::SelectFlags;
   calotype set-top --filter enhance
   /setTop dusk.jpg")]
 pub struct SetTop {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Names of versions or originals, or patterns; one image of each stack
     #[arg(value_name = "NAME")]
     pub names: Vec<String>,
@@ -38,8 +36,8 @@ pub struct SetTop {
 impl Command for SetTop {
     const NAME: &str = "set-top";
     const ACCESS: Access = Access::PairedTemporarily;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
-        let album = node.album(request.album.as_deref())?;
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, label, node| {
+        let album = node.album(label)?;
         let stacks = stacks::current(node, album);
         let edits = Edits::of(album);
 
@@ -58,17 +56,18 @@ impl Command for SetTop {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-top", |page| {
-        Ok(SetTop { album: page.album()?, names: Vec::new(), select: page.select()? }.into())
+        Ok(SetTop { names: Vec::new(), select: page.select()? }.in_album(page.album()?).into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let which =
             ImageChoice { names: self.names, select: self.select }.refuse_if_empty("\0/setTop dusk.jpg")?;
 
-        write_notes(node, self.album, Field::Top, move |node, album, plan| {
+        write_notes(call.node, call.album, Field::Top, move |node, album, plan| {
             let stacks = stacks::current(node, album);
             let edits = Edits::of(album);
             let elsewhere = HiddenParts::in_other_albums(node, album);
@@ -126,7 +125,7 @@ impl Command for SetTop {
 
 impl Typed for SetTop {
     arguments_are!([Many(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl SetTop {

@@ -20,8 +20,6 @@ use commands_core::selection::select::{NoStacksFlag, SelectFlags};
   calotype tag \"Summer in Rome\" --taken 2024-07
   /tag beach sunset.jpg 'IMG_00*'")]
 pub struct Tag {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The tag
     #[arg(value_name = "TAG")]
     pub word: String,
@@ -36,7 +34,7 @@ pub struct Tag {
 
 impl Typed for Tag {
     arguments_are!([One(NewTag), Many(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Tag {
@@ -50,22 +48,23 @@ impl Command for Tag {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("tag", |page| {
         Ok(Tag {
-            album: page.album()?,
             word: page.get("word")?,
             names: Vec::new(),
             select: page.select()?,
             stacks: Default::default(),
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let typed = checked_tag(&self.word)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
             .refuse_if_empty("\0/tag beach sunset.jpg")?;
-        write_notes(node, self.album, Field::Tag, move |node, album, plan| {
+        write_notes(call.node, call.album, Field::Tag, move |node, album, plan| {
             // The album keeps one spelling.
             let mut known = album.entry_refs().flat_map(|entry| album.tags(&entry.file()));
             let tag = known.find(|tag| is_same_tag(tag, &typed)).unwrap_or(&typed);

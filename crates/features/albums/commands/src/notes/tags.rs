@@ -11,10 +11,7 @@ use commands_core::selection::twins::glances_once;
 #[command(after_help = "Example:
   calotype tags --json
   /tags")]
-pub struct Tags {
-    #[arg(skip)]
-    pub album: Option<String>,
-}
+pub struct Tags {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TagList {
@@ -30,7 +27,7 @@ pub struct TagCount {
 }
 
 impl Typed for Tags {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Tags {
@@ -41,16 +38,17 @@ impl Command for Tags {
     needs_one_album!(ReadsFacts);
 
     const FROM_PAGE: &[PageRule] =
-        &[PageRule::anywhere("tags", |page| Ok(Tags { album: page.album()? }.into()))];
+        &[PageRule::anywhere("tags", |page| Ok(Tags {}.in_album(page.album()?).into()))];
 
+    type Scope = OfAlbum;
     type Reply = TagList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read_tags = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             Ok(TagList { album: album.name().to_owned(), tags: count_tags(album) })
         };
-        node.read_snapshot(read_tags).await?
+        call.node.read_snapshot(read_tags).await?
     }
 }
 

@@ -57,7 +57,9 @@ impl Typed for Arguments {
         let which = ImageChoice { names: self.words, select: self.stacks.apply(self.select) }
             .refuse_if_empty("\0/turn sunset.jpg 90")?;
         Ok(DoorTask::Ask(
-            Turn { album: self.albums.label(context), which, quarters, in_sight: InSight::default() }.into(),
+            Turn { which, quarters, in_sight: InSight::default() }
+                .in_album(self.albums.label(context))
+                .into(),
         ))
     }
 }
@@ -75,7 +77,6 @@ pub fn quarter_turns(typed: &str) -> Option<u8> {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Turn {
-    pub album: Option<String>,
     pub which: ImageChoice,
     /// Quarter turns, clockwise.
     pub quarters: u8,
@@ -94,9 +95,12 @@ impl Command for Turn {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("turn", |page| {
         let (album, which) = (page.album()?, page.stacks()?);
-        Ok(Turn { album, which, quarters: page.get("quarters")?, in_sight: page.get("in_sight")? }.into())
+        Ok(Turn { which, quarters: page.get("quarters")?, in_sight: page.get("in_sight")? }
+            .in_album(album)
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
     fn for_photos(&self) -> Option<ForPhotos> {
@@ -107,14 +111,15 @@ impl Command for Turn {
         })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, which, quarters, in_sight } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { which, quarters, in_sight } = self;
+        let album = call.album;
         let turned = move |start: u16| {
             let degrees = (start + u16::from(quarters) * 90) % 360;
             (degrees > 0).then(|| degrees.to_string())
         };
 
-        write_notes(node, album, Field::Turn, move |node, album, plan| {
+        write_notes(call.node, album, Field::Turn, move |node, album, plan| {
             let stacks = which.select.stacks_that_count(node, album);
             for view in which.find_stacked(node, album, Reach::Beneath)? {
                 let file = view.image.hash;

@@ -20,8 +20,6 @@ use commands_core::selection::select::{NoStacksFlag, SelectFlags};
   calotype untag beach '*'
   /untag beach sunset.jpg")]
 pub struct Untag {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The tag
     #[arg(value_name = "TAG")]
     pub word: String,
@@ -36,7 +34,7 @@ pub struct Untag {
 
 impl Typed for Untag {
     arguments_are!([One(Tag), Many(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Untag {
@@ -50,22 +48,23 @@ impl Command for Untag {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("untag", |page| {
         Ok(Untag {
-            album: page.album()?,
             word: page.get("word")?,
             names: Vec::new(),
             select: page.select()?,
             stacks: Default::default(),
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let typed = checked_tag(&self.word)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
             .refuse_if_empty("\0/untag beach sunset.jpg")?;
-        write_notes(node, self.album, Field::Tag, move |node, album, plan| {
+        write_notes(call.node, call.album, Field::Tag, move |node, album, plan| {
             let known: Vec<String> = count_tags(album).into_iter().map(|tag| tag.tag).collect();
             if !known.iter().any(|tag| is_same_tag(tag, &typed)) {
                 let message = format!("no image in {} has the tag {typed:?}", album.name());

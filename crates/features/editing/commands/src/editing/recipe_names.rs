@@ -10,7 +10,6 @@ use commands_core::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NameRecipes {
-    pub album: Option<String>,
     pub recipes: BTreeSet<String>,
 }
 
@@ -28,16 +27,17 @@ impl Command for NameRecipes {
     const PAUSES_BACKGROUND_WORK: bool = false;
     needs_one_album!(ReadsFacts);
 
+    type Scope = OfAlbum;
     type Reply = NamedRecipes;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.read_snapshot(move |node| self.look_up(node)).await?
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        call.node.read_snapshot(move |node| self.look_up(call.album.as_deref(), node)).await?
     }
 }
 
 impl NameRecipes {
-    fn look_up(&self, node: &Snapshot) -> Result<NamedRecipes> {
-        let album = node.album(self.album.as_deref())?;
+    fn look_up(&self, album_label: Option<&str>, node: &Snapshot) -> Result<NamedRecipes> {
+        let album = node.album(album_label)?;
         let mut taken = self.recipes.clone();
         let mut named = BTreeMap::new();
 

@@ -48,7 +48,6 @@ impl StageMade {
 /// Asks for a strip of the result, some rows that were made together: that which begins with the row `first`.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StageRows {
-    pub album: Option<String>,
     /// The image on the stage, hex.
     pub hash: String,
     pub first: u32,
@@ -74,11 +73,12 @@ impl Command for StageRows {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfAlbum;
     type Reply = StageStrip;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let find_strip = move |node: &mut Node| {
-            let id = node.album(self.album.as_deref())?.id();
+            let id = node.album(call.album.as_deref())?.id();
             let result = node.stage_result(id).filter(|result| result.image.hex() == self.hash);
             let strips = result.map(|result| result.strips()).unwrap_or_default();
             strips.into_iter().find(|strip| strip.rows.start == self.first).ok_or_else(|| {
@@ -86,7 +86,7 @@ impl Command for StageRows {
                 Failure::new(Code::NotFound, message, "\0/stage shows how far it is")
             })
         };
-        let strip = node.with(find_strip).await??;
+        let strip = call.node.with(find_strip).await??;
         let jpeg = STANDARD.encode(&*strip.jpeg);
         Ok(StageStrip { first: strip.rows.start, jpeg })
     }

@@ -26,15 +26,13 @@ use commands_core::prelude::*;
   calotype verify dusk.jpg --json
   /verify dusk.jpg")]
 pub struct Verify {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of the version
     pub name: String,
 }
 
 impl Typed for Verify {
     arguments_are!([One(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -62,14 +60,15 @@ impl Command for Verify {
     completes_names_in!(name);
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("verify", |page| {
-        Ok(Verify { album: page.album()?, name: page.one_image()? }.into())
+        Ok(Verify { name: page.one_image()? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = VersionVerdict;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let find_version = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let view = image_named(album, &self.name)?;
             let Some(version) = view.image.version.clone() else {
                 let message = format!("{} is an original, not a filtered version", view.name);
@@ -86,15 +85,16 @@ impl Command for Verify {
             }
             Ok((album.name().to_owned(), view, version, source_name))
         };
-        let (album, view, version, source_name) = node.read_snapshot(find_version).await??;
+        let (album, view, version, source_name) = call.node.read_snapshot(find_version).await??;
         let hash = view.image.hash;
         let is_video = video_kind(&view.image).is_some();
         let source_text = source_name.as_deref().unwrap_or("its source");
-        commands_core::common::transfers::require(node, version.source, source_text, progress_sender).await?;
+        commands_core::common::transfers::require(call.node, version.source, source_text, call.progress)
+            .await?;
         let background = version.recipe.parse::<filters::Recipe>().ok().and_then(|it| it.background_file());
         for blob in background.map(BlobHash).into_iter().chain([hash]) {
-            if node.with(move |node| node.engine.is_left_out(&blob)).await? {
-                commands_core::common::transfers::download(node, vec![blob], &view.name, progress_sender)
+            if call.node.with(move |node| node.engine.is_left_out(&blob)).await? {
+                commands_core::common::transfers::download(call.node, vec![blob], &view.name, call.progress)
                     .await?;
             }
         }
@@ -120,7 +120,7 @@ impl Command for Verify {
             verdict.why = Some(why);
             return Ok(verdict);
         }
-        match make_again_and_compare(node, &version, hash, progress_sender).await? {
+        match make_again_and_compare(call.node, &version, hash, call.progress).await? {
             CheckResult::AsStated => verdict.verified = Some(true),
             CheckResult::NotAsStated(mismatch) => {
                 verdict.verified = Some(false);
@@ -131,7 +131,7 @@ impl Command for Verify {
         }
         if let Some(is_true) = verdict.verified {
             let note_result = move |node: &mut Node| node.note_finding(&version, &hash, is_true);
-            node.with(note_result).await?;
+            call.node.with(note_result).await?;
         }
         Ok(verdict)
     }

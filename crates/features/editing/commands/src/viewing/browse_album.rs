@@ -57,14 +57,15 @@ impl Typed for Arguments {
 
         let select = SelectFlags { twins: true, ..self.stacks.apply(self.select) };
         let which = ImageChoice { names: self.names, select };
-        Ok(DoorTask::Browse(ContactSheet { album: context.album(), which, ..ContactSheet::default() }.into()))
+        Ok(DoorTask::Browse(
+            ContactSheet { which, ..ContactSheet::default() }.in_album(context.album()).into(),
+        ))
     }
 }
 
 /// Asks for the part of a list of images that lies around one of them.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct ContactSheet {
-    pub album: Option<String>,
     pub which: ImageChoice,
     /// Whether a name in `which` may match nothing, as it does once its image is removed.
     pub allows_missing: bool,
@@ -103,15 +104,16 @@ impl Command for ContactSheet {
 
     selects_by!(which.select);
 
+    type Scope = OfAlbum;
     type Reply = SheetPage;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let meant = Meant::by(node, self.album.clone()).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let meant = Meant::by(call.node, call.album.clone()).await?;
 
         let mut hits: Option<Vec<BlobHash>> = None;
         if let Some(words) = &self.words {
             let query = Query { text: words.clone(), ..Query::default() };
-            let ranking = ranking::search(node, &meant, &query, progress_sender).await?;
+            let ranking = ranking::search(call.node, &meant, &query, call.progress).await?;
             hits = Some(ranking.hits.iter().map(|hit| hit.file).collect());
         }
 
@@ -119,7 +121,7 @@ impl Command for ContactSheet {
             let not_one = || Failure::new(Code::Usage, "browse shows one album", "name it with --album");
             self.read_page(shelf.node, shelf.single().ok_or_else(not_one)?, hits.as_deref())
         };
-        meant.read(node, read_page).await
+        meant.read(call.node, read_page).await
     }
 }
 

@@ -58,14 +58,14 @@ impl Typed for Arguments {
         let out = self.output.map(|path| paths::resolve_path(&path, context)).transpose()?;
         let out = out.map(|path| platform::disk::Destination::new(path, self.force));
         let picture = Picture {
-            album: context.album(),
             name: self.name,
             // Without a second image, the one that the first was made of.
             source: self.other.is_none(),
             beside: self.other,
             whole: true,
             ..Picture::default()
-        };
+        }
+        .in_album(context.album());
         Ok(DoorTask::Compare { request: picture.into(), out, width: self.width })
     }
 }

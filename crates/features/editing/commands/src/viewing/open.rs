@@ -20,8 +20,6 @@ use commands_core::prelude::*;
   calotype open sunset.jpg
   /open sunset.jpg")]
 pub struct Locate {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of the image
     pub name: String,
     /// Open the file exactly as it is stored, without its edit and rotation
@@ -32,9 +30,8 @@ pub struct Locate {
 impl Typed for Locate {
     arguments_are!([One(Image)]);
 
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
-        Ok(DoorTask::Open(self.into()))
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        Ok(DoorTask::Open(self.in_album(context.album()).into()))
     }
 }
 
@@ -45,22 +42,24 @@ impl Command for Locate {
     needs_one_album!(ReadsFiles);
     completes_names_in!(name);
 
+    type Scope = OfAlbum;
     type Reply = SavedFile;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let purpose = if self.original { ExportPurpose::Archive } else { ExportPurpose::OWN_PICTURE };
-        let picture = OnePicture::find(node, (self.album, self.name), purpose, None, progress_sender).await?;
+        let picture =
+            OnePicture::find(call.node, (call.album, self.name), purpose, None, call.progress).await?;
         let (lacks_turn, fitting_name) = (picture.lacks_turn(), picture.fitting_name());
         let first_frame_only = picture.first_frame_only();
         let OnePicture { image, finished } = picture;
 
         let path = match finished.zip(fitting_name) {
             Some((file, name)) => {
-                let (blobs, hash) = (node.blobs.clone(), image.hash);
+                let (blobs, hash) = (call.node.blobs.clone(), image.hash);
                 let lend = move || blobs.lend_made(&hash.0, &name, &file.bytes);
                 blocking(lend).await.map_err(|error| write_failure(&error))?
             }
-            None => lend_copy(node, &image.file_name, image.hash, Some(progress_sender)).await?,
+            None => lend_copy(call.node, &image.file_name, image.hash, Some(call.progress)).await?,
         };
         Ok(SavedFile {
             name: image.name,

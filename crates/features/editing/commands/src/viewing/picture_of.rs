@@ -17,7 +17,6 @@ use commands_core::selection::image_choice::view_of_removed;
 /// round.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PictureOf {
-    pub album: Option<String>,
     pub hash: String,
     pub whole: bool,
     /// With these, the answer has the file and the recipe that make the image's edit with them.
@@ -38,15 +37,18 @@ impl Command for PictureOf {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = ShownImage;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let tried = match self.steps {
-            Some(tried) => Some((read_open_recipe(node, self.album.as_deref(), &tried.recipe).await?, tried)),
+            Some(tried) => {
+                Some((read_open_recipe(call.node, call.album.as_deref(), &tried.recipe).await?, tried))
+            }
             None => None,
         };
         let find_image = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             // The page also shows images that are in the trash.
             let view = image_with_hash(album, &self.hash).or_else(|failure| {
                 let removed = album.gone().into_iter().find(|view| view.image.hash.hex() == self.hash);
@@ -67,16 +69,17 @@ impl Command for PictureOf {
                 preview_of_edit(node, album, view, (&tried.recipe, steps), tried.own_boxes)?;
             Ok::<_, Failure>((name, turn, source, Some(recipe.to_string())))
         };
-        let (album, turn, view, recipe) = node.read_snapshot(find_image).await??;
+        let (album, turn, view, recipe) = call.node.read_snapshot(find_image).await??;
         let blob = view.image.hash;
         let is_wanted = self.whole && view.image.size <= store::BLOB_BYTES_MAX;
-        if is_wanted && node.with(move |node| node.engine.is_left_out(&blob)).await? {
-            commands_core::common::transfers::download(node, vec![blob], &view.name, progress_sender).await?;
+        if is_wanted && call.node.with(move |node| node.engine.is_left_out(&blob)).await? {
+            commands_core::common::transfers::download(call.node, vec![blob], &view.name, call.progress)
+                .await?;
         }
         let file_choice = FileChoice { whole: self.whole, copy: false };
         Ok(ShownImage {
             album,
-            image: picture_file(node, &view, turn, file_choice).await?,
+            image: picture_file(call.node, &view, turn, file_choice).await?,
             source: None,
             runs_on: recipe.is_some().then(|| blob.hex()),
             recipe,

@@ -56,13 +56,13 @@ impl Typed for Preview {
         let out = self.output.map(|path| paths::resolve_path(&path, context)).transpose()?;
         let out = out.map(|path| platform::disk::Destination::new(path, self.force));
         let picture = Picture {
-            album: context.album(),
             name: self.name,
             // On a screen the small preview is enough if the recipe makes the same of it.
             whole: out.is_some() || !recipe.shows_small(),
             recipe: Some(self.recipe),
             ..Picture::default()
-        };
+        }
+        .in_album(context.album());
         Ok(DoorTask::Preview { request: picture.into(), out, width: self.width, beside: self.source })
     }
 }

@@ -51,13 +51,8 @@ impl Typed for Arguments {
             return browse_album::Arguments::default().into_task(context);
         };
 
-        let picture = Picture {
-            album: context.album(),
-            name,
-            source: self.source,
-            as_shown: true,
-            ..Picture::default()
-        };
+        let picture = Picture { name, source: self.source, as_shown: true, ..Picture::default() }
+            .in_album(context.album());
         Ok(DoorTask::Show { request: picture.into(), width: self.width })
     }
 }
@@ -65,7 +60,6 @@ impl Typed for Arguments {
 /// Asks for the file of an image, and for that of a second one to show beside it.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Picture {
-    pub album: Option<String>,
     pub name: String,
     /// Whether the name of a photo means the edit that the album shows for it.
     pub as_shown: bool,
@@ -118,21 +112,22 @@ impl Command for Picture {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFiles);
 
+    type Scope = OfAlbum;
     type Reply = ShownImage;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
-        Some(TypedNames::new(&self.album, std::iter::once(&mut self.name).chain(&mut self.beside)))
+        Some(TypedNames::new(std::iter::once(&mut self.name).chain(&mut self.beside)))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let mut file_choice = FileChoice { whole: self.whole, copy: self.copy };
         let detailed = self.detailed;
         let recipe = match &self.recipe {
-            Some(text) => Some(read_open_recipe(node, self.album.as_deref(), text).await?),
+            Some(text) => Some(read_open_recipe(call.node, call.album.as_deref(), text).await?),
             None => None,
         };
         let find_images = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let mut view = image_named(album, &self.name)?;
             let (stacks, edits) = (node::stacks::current(node, album), Edits::of(album));
             if self.as_shown {
@@ -165,27 +160,27 @@ impl Command for Picture {
             Ok::<_, Failure>((album.name().to_owned(), view, second_image, turns, recipe))
         };
         let (album, view, second_image, (turn, second_turn), recipe) =
-            node.read_snapshot(find_images).await??;
+            call.node.read_snapshot(find_images).await??;
 
         // Boxes count the pixels of the whole picture.
         file_choice.whole |= recipe.as_deref().is_some_and(has_hide);
         let choice_for = move |view: &ImageView| {
             let is_photo = view.image.shape.as_ref().is_some_and(|shape| shape.media.starts_with("image/"));
-            let has_detail = detailed && is_photo && node.blobs.has(&view.image.hash.0);
+            let has_detail = detailed && is_photo && call.node.blobs.has(&view.image.hash.0);
             FileChoice { whole: file_choice.whole || has_detail, ..file_choice }
         };
         for view in std::iter::once(&view).chain(&second_image) {
             let preview =
-                view.image.preview.filter(|_| !file_choice.whole && !node.blobs.has(&view.image.hash.0));
+                view.image.preview.filter(|_| !file_choice.whole && !call.node.blobs.has(&view.image.hash.0));
             let blob = preview.map_or(view.image.hash, |preview| preview.hash);
             match file_choice.whole {
-                true => transfers::require(node, blob, &view.name, progress_sender).await?,
-                false => _ = transfers::download(node, vec![blob], &view.name, progress_sender).await?,
+                true => transfers::require(call.node, blob, &view.name, call.progress).await?,
+                false => _ = transfers::download(call.node, vec![blob], &view.name, call.progress).await?,
             }
         }
-        let image = picture_file(node, &view, turn, choice_for(&view)).await?;
+        let image = picture_file(call.node, &view, turn, choice_for(&view)).await?;
         let source = match second_image {
-            Some(second) => Some(picture_file(node, &second, second_turn, choice_for(&second)).await?),
+            Some(second) => Some(picture_file(call.node, &second, second_turn, choice_for(&second)).await?),
             None => None,
         };
         let mut files = std::iter::once(&image).chain(&source);
@@ -317,11 +312,11 @@ pub async fn load_recipe<Answer: Future<Output = Result<ShownImage>>>(
     text: &str,
     album: &str,
     decoder: &Decoder,
-    ask_node: impl FnOnce(PictureOf) -> Answer,
+    ask_node: impl FnOnce(InAlbum<PictureOf>) -> Answer,
 ) -> Result<Recipe> {
     let recipe: Recipe = text.parse().map_err(|error: RecipeError| error.failure())?;
     let Some(hash) = recipe.missing_background().map(BlobHash) else { return Ok(recipe) };
-    let request = PictureOf { album: Some(album.to_owned()), hash: hash.hex(), whole: true, steps: None };
+    let request = PictureOf { hash: hash.hex(), whole: true, steps: None }.in_album(Some(album.to_owned()));
     let PictureFile { name, path, preview, .. } = ask_node(request).await?.image;
     if preview {
         return Err(not_downloaded(&name));

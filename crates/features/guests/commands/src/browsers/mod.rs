@@ -56,6 +56,7 @@ impl Command for Browsers {
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = BrowserList;
 
     fn access(&self) -> Access {
@@ -66,9 +67,9 @@ impl Command for Browsers {
         self.end.is_none()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let which = self.end.map(|which| which.to_lowercase());
-        let (folder, kept, ended) = change_record(node, move |folder, record| {
+        let (folder, kept, ended) = change_record(call.node, move |folder, record| {
             let is_meant = |id: &str, address: std::net::SocketAddr| match which.as_deref() {
                 Some("all") => true,
                 Some("phones") => address.ip() != THIS_MACHINE,

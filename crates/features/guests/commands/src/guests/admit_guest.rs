@@ -26,11 +26,12 @@ impl Command for AdmitGuest {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let AdmitGuest { album, maker, grant, hash, asks_only_words } = self;
-        let id = node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
+        let id = call.node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
 
         if let Some(hash) = hash {
             let file = BlobHash::from_hex(&hash).ok_or_else(not_given)?;
@@ -41,7 +42,7 @@ impl Command for AdmitGuest {
                 let is_given = photo.gives(&file) || (asks_only_words && photo.file() == file);
                 if is_given { Ok(()) } else { Err(not_given()) }
             };
-            node.read_snapshot(check).await??;
+            call.node.read_snapshot(check).await??;
         }
         reply_done("the guest may come in")
     }

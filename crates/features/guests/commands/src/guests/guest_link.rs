@@ -63,7 +63,6 @@ pub struct Arguments {
 impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let request = MakeGuestLink {
-            album: context.album(),
             seconds: self.lasts.as_secs(),
             bytes: self.add.then_some(self.up_to.unwrap_or(GUEST_BYTES_DEFAULT)),
             originals: self.originals,
@@ -72,14 +71,14 @@ impl Typed for Arguments {
             chosen: None,
             label: self.label,
             no_lan: !context.settings.lan.value,
-        };
+        }
+        .in_album(context.album());
         Ok(DoorTask::Ask(request.into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MakeGuestLink {
-    pub album: Option<String>,
     pub seconds: u64,
     /// How much guests may send; `None`: they may not add.
     pub bytes: Option<u64>,
@@ -181,15 +180,13 @@ impl GuestLinkEntry {
 impl Command for MakeGuestLink {
     const NAME: &str = "make-guest-link";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> =
-        Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::ForOutsiders(album)));
 
     const FROM_PAGE: &[PageRule] = &[
         // A guest link to chosen photos. It cannot let guests add, since they would not see what they have added.
         PageRule::at_home("guest-link", |page| {
             let chosen = Some(page.chosen_photos()?);
             Ok(MakeGuestLink {
-                album: page.album()?,
                 chosen,
                 seconds: page.required("seconds")?,
                 bytes: None,
@@ -199,26 +196,29 @@ impl Command for MakeGuestLink {
                 label: page.get("label")?,
                 no_lan: false,
             }
+            .in_album(page.album()?)
             .into())
         }),
     ];
 
+    type Scope = OfAlbum;
     type Reply = GuestLinkEntry;
 
-    fn given_originals(&self) -> Option<GivenOriginals> {
-        self.originals.then(|| GivenOriginals::ByNewLink(self.album.clone()))
+    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+        self.originals.then_some(GivenOriginals::ByNewLink(album))
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let MakeGuestLink { album, seconds, bytes, originals, names, chosen, comment, label, no_lan } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let MakeGuestLink { seconds, bytes, originals, names, chosen, comment, label, no_lan } = self;
+        let album = call.album;
         if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {
             let why = "a guest link lasts a second at least, and a year at most";
             return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d"));
         }
         let label = commands_core::entrances::checked_label(label)?;
-        let AlbumToShow { id: album, name, user: maker } = AlbumToShow::resolve(node, album).await?;
-        let lan = node.with(|node| node.lan_address).await?;
-        let (folder, guest, mut entry) = change_record(node, move |folder, record| {
+        let AlbumToShow { id: album, name, user: maker } = AlbumToShow::resolve(call.node, album).await?;
+        let lan = call.node.with(|node| node.lan_address).await?;
+        let (folder, guest, mut entry) = change_record(call.node, move |folder, record| {
             let now = clock_ms();
             if record.guests.iter().filter(|guest| guest.is_live(now)).count() >= GUEST_LINKS_MAX {
                 let why = format!("{GUEST_LINKS_MAX} guest links are open, which is the most");
@@ -253,9 +253,9 @@ impl Command for MakeGuestLink {
         })
         .await?;
 
-        let withheld = withheld_from(node, &guest).await?;
+        let withheld = withheld_from(call.node, &guest).await?;
         let address = guest.address;
-        announce(node, guest).await?;
+        announce(call.node, guest).await?;
         entry.served = blocking(move || folder.wait_until_served(address)).await;
         Ok(GuestLinkEntry { withheld, ..entry })
     }

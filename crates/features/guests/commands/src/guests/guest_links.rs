@@ -20,8 +20,6 @@ use commands_core::prelude::*;
   calotype guest-links --json
   /guestLinks --end 3f2a9c1b")]
 pub struct GuestLinks {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// End the link with this id; `all` ends every link that would be listed
     #[arg(long, value_name = "ID")]
     pub end: Option<String>,
@@ -42,7 +40,7 @@ impl Typed for GuestLinks {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Self { album: context.album_flag(), ..self }.into()))
+        Ok(DoorTask::Ask(Self { ..self }.in_album(context.album_flag()).into()))
     }
 }
 
@@ -52,6 +50,7 @@ impl Command for GuestLinks {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfAlbum;
     type Reply = GuestLinkList;
 
     fn only_looks(&self) -> bool {
@@ -59,13 +58,13 @@ impl Command for GuestLinks {
     }
 
     /// Also ends the links whose maker has lost the album, so that they stay dead if the maker gets it back.
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let folder = folder_of(node).await?;
-        guest_keeper::catch_up(node, &folder).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let folder = folder_of(call.node).await?;
+        guest_keeper::catch_up(call.node, &folder).await?;
 
         let reader = folder.clone();
         let record = blocking(move || reader.read()).await?;
-        let (label, which) = (self.album, self.end.map(|which| which.to_lowercase()));
+        let (label, which) = (call.album, self.end.map(|which| which.to_lowercase()));
         let look = move |node: &mut Node| {
             let chosen = label.map(|label| node.album_id(Some(&label))).transpose()?;
             let (mut names, mut lost) = (BTreeMap::new(), BTreeSet::new());
@@ -80,7 +79,7 @@ impl Command for GuestLinks {
             }
             Ok::<_, Failure>((chosen.map(|id| id.hex()), names, lost))
         };
-        let (chosen, names, lost) = node.with(look).await??;
+        let (chosen, names, lost) = call.node.with(look).await??;
         let list = move || {
             let now = clock_ms();
             let is_listed =
@@ -122,7 +121,7 @@ impl Command for GuestLinks {
         };
         let reply = blocking(list).await?;
 
-        guest_keeper::catch_up(node, &folder_of(node).await?).await?;
+        guest_keeper::catch_up(call.node, &folder_of(call.node).await?).await?;
         Ok(reply)
     }
 }

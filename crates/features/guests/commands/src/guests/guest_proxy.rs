@@ -67,13 +67,14 @@ impl Command for GuestProxy {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const MAY_MAKE_HOME: bool = true;
 
+    type Scope = OfHome;
     type Reply = ProxyState;
 
     fn only_looks(&self) -> bool {
         self.url.is_none() && !self.off
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // Clap does not ask for the address beside `--off`, which conflicts with it.
         if self.off && (self.phones || self.browsers) {
             let why = "--off ends all that leads through the proxy, not only phones or browsers";
@@ -90,7 +91,7 @@ impl Command for GuestProxy {
             return Err(Failure::new(Code::Usage, why, "give an address that begins with https://"));
         }
         let is_new = url.is_some();
-        let (folder, proxy, ended) = change_record(node, move |folder, record| {
+        let (folder, proxy, ended) = change_record(call.node, move |folder, record| {
             let mut ended = EndedWithProxy::default();
             if let Some(url) = url {
                 let wish =

@@ -33,9 +33,10 @@ impl Command for GuestTalk {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = GuestLines;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let talk = move |node: &mut Node| {
             let album = shared_album(node, &self.album, &self.maker)?;
             let file = BlobHash::from_hex(&self.hash).filter(|file| album.glances_of(file).next().is_some());
@@ -48,7 +49,7 @@ impl Command for GuestTalk {
             let durable = edit_by(node, Origin::Background, id, facts, removes)?;
             Ok::<_, Failure>((speaker.lines(album_here(node, id)?, file), durable))
         };
-        let (lines, durable) = node.with(talk).await??;
+        let (lines, durable) = call.node.with(talk).await??;
         wait_until_stored(durable).await?;
         Ok(GuestLines { lines: lines.into_iter().map(|it| it.1).collect() })
     }

@@ -51,7 +51,7 @@ impl Typed for Arguments {
         if self.digits.is_empty() {
             let no_lan = !context.settings.lan.value;
             let is_album_named = context.album_flag().is_some();
-            return Ok(DoorTask::Ask(InviteTv { album: context.album(), no_lan, is_album_named }.into()));
+            return Ok(DoorTask::Ask(InviteTv { no_lan, is_album_named }.in_album(context.album()).into()));
         }
 
         // The TV shows the command without an album, so one that was named at the first step counts before the current one.
@@ -60,15 +60,15 @@ impl Typed for Arguments {
         let album = context.album_flag().or(invited_album).or_else(|| context.album());
 
         let digits = self.digits.concat();
-        Ok(DoorTask::Ask(AdmitTv { album, digits, seconds: self.lasts.as_secs(), label: self.label }.into()))
+        Ok(DoorTask::Ask(
+            AdmitTv { digits, seconds: self.lasts.as_secs(), label: self.label }.in_album(album).into(),
+        ))
     }
 }
 
 /// Opens the port at which TVs ask for digits.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InviteTv {
-    /// The album that the user means to show. A missing right is told before anybody walks to the TV.
-    pub album: Option<String>,
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
     pub no_lan: bool,
     /// Whether the user has named the album. If it was only the current one, they may enter another before they type the digits.
@@ -93,17 +93,19 @@ impl Command for InviteTv {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("invite-tv", |page| {
-        Ok(InviteTv { album: page.album()?, no_lan: false, is_album_named: true }.into())
+        Ok(InviteTv { no_lan: false, is_album_named: true }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = TvAddress;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let InviteTv { album, no_lan, is_album_named } = self;
-        let album = AlbumToShow::resolve(node, album).await?;
-        let lan = node.with(|node| node.lan_address).await?.filter(|_| !no_lan);
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let InviteTv { no_lan, is_album_named } = self;
+        let album = call.album;
+        let album = AlbumToShow::resolve(call.node, album).await?;
+        let lan = call.node.with(|node| node.lan_address).await?.filter(|_| !no_lan);
 
-        let (folder, entrance, until) = change_record(node, move |folder, record| {
+        let (folder, entrance, until) = change_record(call.node, move |folder, record| {
             let ip = lan_address(lan).unwrap_or(THIS_MACHINE);
             if !is_private_address(ip) {
                 let why = format!("this computer's address {ip} is not one of a home's network");
@@ -155,7 +157,6 @@ impl Show for TvAddress {
 /// Lets the TV that shows these digits see an album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AdmitTv {
-    pub album: Option<String>,
     /// As they were typed.
     pub digits: String,
     pub seconds: u64,
@@ -197,35 +198,32 @@ impl TvEntry {
 impl Command for AdmitTv {
     const NAME: &str = "admit-tv";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> =
-        Reveals::Album(|request| Some(SharedAlbum::ForOutsiders(request.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::ForOutsiders(album)));
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("admit-tv", |page| {
-        Ok(AdmitTv {
-            album: page.album()?,
-            digits: page.get("digits")?,
-            seconds: page.get("seconds")?,
-            label: page.get("label")?,
-        }
-        .into())
+        Ok(AdmitTv { digits: page.get("digits")?, seconds: page.get("seconds")?, label: page.get("label")? }
+            .in_album(page.album()?)
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = TvEntry;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let AdmitTv { album, digits, seconds, label } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let AdmitTv { digits, seconds, label } = self;
+        let album = call.album;
         let digits = checked_digits(&digits)?;
         let label = checked_label(label)?;
         if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {
             let why = "a TV is let in for a second at least, and a year at most";
             return Err(Failure::new(Code::Usage, why, "give a time such as --for 30d"));
         }
-        let AlbumToShow { id, name, user } = AlbumToShow::resolve(node, album).await?;
+        let AlbumToShow { id, name, user } = AlbumToShow::resolve(call.node, album).await?;
 
-        let (own_folder, typed) = (folder_of(node).await?, digits.clone());
+        let (own_folder, typed) = (folder_of(call.node).await?, digits.clone());
         let at_other_home = blocking(move || own_folder.tv_code_at_other_home(&typed)).await;
 
-        let (folder, tv) = change_record(node, move |folder, record| {
+        let (folder, tv) = change_record(call.node, move |folder, record| {
             let now = clock_ms();
             let (code, address) = match (own_code(&record.televisions, &digits, now), at_other_home) {
                 (Err(_), Some((code, ip))) => {
@@ -257,9 +255,9 @@ impl Command for AdmitTv {
         })
         .await?;
 
-        tv_announcing::announce(node, &tv).await?;
+        tv_announcing::announce(call.node, &tv).await?;
         // The members of the album that the TV had before are told now, or else by the next look of the keeper.
-        let _ = Box::pin(guest_keeper::catch_up(node, &folder)).await;
+        let _ = Box::pin(guest_keeper::catch_up(call.node, &folder)).await;
 
         // The TV is sent on only to an address that answers, so the other homes keep it until then.
         let admitted = tv.clone();
@@ -353,14 +351,15 @@ impl Command for CheckTvAlbum {
     const ONLY_LOOKS: bool = true;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfHome;
     type Reply = TvAlbum;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let look = move |node: &mut Node| {
             let album = shared_album(node, &self.album, &self.maker)?;
             Ok::<_, Failure>(TvAlbum { name: album.name().to_owned(), mark: album.received().to_string() })
         };
-        node.with(look).await?
+        call.node.with(look).await?
     }
 }
 

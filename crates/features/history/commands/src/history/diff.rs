@@ -22,8 +22,6 @@ use commands_core::prelude::*;
   calotype diff 64ee1c88 5b63f08f --json
   /diff bob")]
 pub struct Diff {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The first moment
     #[arg(value_name = "FROM")]
     pub from: Moment,
@@ -48,7 +46,7 @@ pub struct AlbumDiff {
 }
 
 impl Typed for Diff {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Diff {
@@ -58,16 +56,17 @@ impl Command for Diff {
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 
+    type Scope = OfAlbum;
     type Reply = AlbumDiff;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.read_snapshot(move |node| self.read(node)).await?
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        call.node.read_snapshot(move |node| self.read(call.album.as_deref(), node)).await?
     }
 }
 
 impl Diff {
-    fn read(self, node: &Snapshot) -> Result<AlbumDiff> {
-        let album = node.album(self.album.as_deref())?;
+    fn read(self, album_label: Option<&str>, node: &Snapshot) -> Result<AlbumDiff> {
+        let album = node.album(album_label)?;
         let difference = album.diff(&self.from.find(node, album)?, &self.to.find(node, album)?);
 
         let elements = |ids: &[FactId]| ids.iter().map(|id| Element::read(album, id)).collect::<Vec<_>>();

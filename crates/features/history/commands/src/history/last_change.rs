@@ -81,9 +81,7 @@ fn is_passed_over(album: &Album, command: &history::Command) -> bool {
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct LastChange {
-    pub album: Option<String>,
-}
+pub struct LastChange {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct UndoTarget {
@@ -100,11 +98,12 @@ impl Command for LastChange {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfAlbum;
     type Reply = UndoTarget;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let command = first_by_person(node, album, album.history().take(RECENT_COMMANDS_MAX));
 
             let album_id = album.id().hex();
@@ -113,7 +112,7 @@ impl Command for LastChange {
 
             Ok(UndoTarget { album_id, label, command: command.map(|id| id.hex()) })
         };
-        node.read_snapshot(read).await?
+        call.node.read_snapshot(read).await?
     }
 }
 

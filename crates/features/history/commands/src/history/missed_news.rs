@@ -24,9 +24,10 @@ impl Command for ReadMissedNews {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = MissedNews;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read_news = move |node: &Snapshot| {
             for album in node.engine.albums() {
                 if let Some(op) = op_named(album, &self.since)? {
@@ -41,7 +42,7 @@ impl Command for ReadMissedNews {
                 "give the key `since` of an event, or an ID from \0/log",
             ))
         };
-        node.read_snapshot(read_news).await?
+        call.node.read_snapshot(read_news).await?
     }
 }
 

@@ -13,9 +13,7 @@ use commands_core::prelude::*;
 
 /// Notes that a person at a prompt has seen the album as it is now, and asks what others did since the last time.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Seen {
-    pub album: Option<String>,
-}
+pub struct Seen {}
 
 /// What others did since the person last looked, as far as it has arrived here.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -48,11 +46,12 @@ impl Command for Seen {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = MissedChanges;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let mark_seen = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let (id, op_count) = (album.id(), album.received());
             // At the first visit everything is new, so there is nothing that the person has missed.
             let seen_op_count = node.seen_op_counts.get(&id).copied();
@@ -60,9 +59,9 @@ impl Command for Seen {
             node.handle.enqueue(move |node| node::note_seen(node, id, op_count));
             Ok::<_, Failure>((id, changes))
         };
-        let (id, mut changes) = node.read_snapshot(mark_seen).await??;
+        let (id, mut changes) = call.node.read_snapshot(mark_seen).await??;
 
-        changes.not_shown.extend(Box::pin(node::overruled::for_next_prompt(node, id)).await?);
+        changes.not_shown.extend(Box::pin(node::overruled::for_next_prompt(call.node, id)).await?);
         Ok(changes)
     }
 }

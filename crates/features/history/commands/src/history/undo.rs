@@ -49,8 +49,6 @@ const ID_DIGITS: usize = 64;
   /undo
   /undo 3f2a9c1b")]
 pub struct Undo {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// First digits of the ID that /log shows for the command to undo (default: your last command here)
     pub command: Option<String>,
 }
@@ -59,7 +57,7 @@ impl Typed for Undo {
     // Its argument is digits, so any name is in the wrong place.
     arguments_are!([]);
 
-    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let is_id = |digits: &&String| {
             (DIGITS_MIN..=ID_DIGITS).contains(&digits.len())
                 && digits.bytes().all(|digit| digit.is_ascii_hexdigit())
@@ -68,8 +66,7 @@ impl Typed for Undo {
             let message = format!("{digits:?} is not the id of a command");
             return Err(Failure::new(Code::Usage, message, "\0/log shows them, as in \0/undo 3f2a9c1b"));
         }
-        self.album = context.album();
-        Ok(DoorTask::Ask(self.into()))
+        Ok(DoorTask::Ask(self.in_album(context.album()).into()))
     }
 }
 
@@ -142,8 +139,8 @@ pub struct LeftEntry {
 
 /// An undo may take back an edit, or the choice of the picture that is shown.
 /// These undos are carried out together, so only what each album shows after the last one counts.
-pub fn uncovered_by_undos(undos: &[Undo], node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
-    let mut by_album: BTreeMap<Option<String>, Vec<Undo>> = BTreeMap::new();
+pub fn uncovered_by_undos(undos: &[InAlbum<Undo>], node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
+    let mut by_album: BTreeMap<Option<String>, Vec<InAlbum<Undo>>> = BTreeMap::new();
     for undo in undos {
         let parts = undos_of_change(node, undo);
         for part in if parts.is_empty() { vec![undo.clone()] } else { parts } {
@@ -153,8 +150,8 @@ pub fn uncovered_by_undos(undos: &[Undo], node: &Snapshot) -> Result<Vec<Uncover
     Ok(by_album.values().flat_map(|undos| uncovered_in_album(undos, node).unwrap_or_default()).collect())
 }
 
-fn uncovered_in_album(undos: &[Undo], node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
-    let plans: Vec<_> = undos.iter().filter_map(|undo| undo.plan(node).ok()).collect();
+fn uncovered_in_album(undos: &[InAlbum<Undo>], node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
+    let plans: Vec<_> = undos.iter().filter_map(|undo| undo.plan(undo.album.as_deref(), node).ok()).collect();
     let Some(&(album, _)) = plans.first() else { return Ok(Vec::new()) };
     let revisions: Vec<&Revision> = plans.iter().map(|(_, plan)| &plan.revision).collect();
 
@@ -214,15 +211,17 @@ fn uncovered_in_album(undos: &[Undo], node: &Snapshot) -> Result<Vec<UncoveredPh
 impl Command for Undo {
     const NAME: &str = "undo";
     const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> =
-        Reveals::CutParts(|undo, node| uncovered_by_undos(std::slice::from_ref(undo), node));
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|undo, label, node| {
+        uncovered_by_undos(&[undo.clone().in_album(label.map(str::to_owned))], node)
+    });
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = UndoReport;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let report = undo_whole_change(node, self).await?;
-        node.read_snapshot(move |node| with_outcome(node, report)).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let report = undo_whole_change(call.node, self.in_album(call.album)).await?;
+        call.node.read_snapshot(move |node| with_outcome(node, report)).await
     }
 }
 
@@ -263,27 +262,33 @@ pub fn outcome_text(report: &UndoReport) -> String {
 }
 
 impl Undo {
-    async fn admitted_edit(self, node: &Handle) -> Result<(Prepared, PlannedEdit)> {
-        let (prepared, edit) = plan_edit(node, Origin::Person, move |node| self.prepare(node)).await?;
+    async fn admitted_edit(
+        self,
+        album_label: Option<String>,
+        node: &Handle,
+    ) -> Result<(Prepared, PlannedEdit)> {
+        let (prepared, edit) =
+            plan_edit(node, Origin::Person, move |node| self.prepare(album_label.as_deref(), node)).await?;
         Ok((prepared, admit_edit(node, &Way::Unchanged(AlbumChoice::User), edit).await?))
     }
 
     /// Fails with the gate's question about any part of the command's change, if it has one, and changes nothing.
-    pub async fn ask_first(self, node: &Handle) -> Result<()> {
+    pub async fn ask_first(self, album_label: Option<String>, node: &Handle) -> Result<()> {
         let find_parts = move |node: &Snapshot| {
-            let parts = undos_of_change(node, &self);
-            if parts.is_empty() { vec![self] } else { parts }
+            let undo = self.in_album(album_label);
+            let parts = undos_of_change(node, &undo);
+            if parts.is_empty() { vec![undo] } else { parts }
         };
         for part in node.read_snapshot(find_parts).await? {
-            only_question(Box::pin(part.admitted_edit(node)).await)?;
+            only_question(Box::pin(part.command.admitted_edit(part.album, node)).await)?;
         }
         Ok(())
     }
 
     /// Takes the command back in its own album, durably.
-    pub(crate) async fn carry_out(self, node: &Handle) -> Result<UndoReport> {
+    pub(crate) async fn carry_out(self, album_label: Option<String>, node: &Handle) -> Result<UndoReport> {
         let ((mut report, mut files, check, removed, shown_before), edit) =
-            Box::pin(self.admitted_edit(node)).await?;
+            Box::pin(self.admitted_edit(album_label.clone(), node)).await?;
         let album = edit.album();
         let command = edit.write_if(node, files.clone(), check).await?.expect("a revision is always written");
         (report.id, report.undone.undone_by) = (command.hex(), Some(command.hex()));
@@ -319,8 +324,12 @@ impl Undo {
     }
 
     /// Finds the command, and what takes it back.
-    pub fn plan<'a>(&self, node: &'a Snapshot) -> Result<(&'a Album, crdt::undo::Undo)> {
-        let album = node.album(self.album.as_deref())?;
+    pub fn plan<'a>(
+        &self,
+        album_label: Option<&str>,
+        node: &'a Snapshot,
+    ) -> Result<(&'a Album, crdt::undo::Undo)> {
+        let album = node.album(album_label)?;
         let me = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let (user, device) = (me.author.user(), me.author.device.public());
         rights::require_role_even_if_deleted(node, album, Role::Viewer)?;
@@ -338,8 +347,8 @@ impl Undo {
         Ok((album, undo))
     }
 
-    fn prepare(self, node: &Snapshot) -> Result<(Prepared, AlbumId, Wish)> {
-        let (album, mut undo) = self.plan(node)?;
+    fn prepare(self, album_label: Option<&str>, node: &Snapshot) -> Result<(Prepared, AlbumId, Wish)> {
+        let (album, mut undo) = self.plan(album_label, node)?;
         let purged_entries = check_undo(node, album, &mut undo.revision)?;
         let left_entries = undo.left.into_iter().map(|(entry, why)| LeftEntry {
             why: match why {

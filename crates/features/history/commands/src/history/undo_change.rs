@@ -7,11 +7,11 @@ use commands_core::prelude::*;
 /// The undos of those parts of the command's change that are still in effect. It is empty for a command that stands alone.
 ///
 /// The command's own album comes last. So if the node ends in between, the same undo can be given again.
-pub(super) fn undos_of_change(node: &Snapshot, undo: &Undo) -> Vec<Undo> {
+pub(super) fn undos_of_change(node: &Snapshot, undo: &InAlbum<Undo>) -> Vec<InAlbum<Undo>> {
     let find_change = || {
         let album = node.album(undo.album.as_deref()).ok()?;
         let change = node.change_of(album.id(), undo.command_in(node, album).ok()??)?;
-        undo.plan(node).is_ok().then_some((album, change))
+        undo.plan(undo.album.as_deref(), node).is_ok().then_some((album, change))
     };
     let Some((own_album, change)) = find_change() else { return Vec::new() };
 
@@ -20,20 +20,20 @@ pub(super) fn undos_of_change(node: &Snapshot, undo: &Undo) -> Vec<Undo> {
         let ids = node.commands_of_change(change, album.id());
         let parts = album.history().filter(|command| ids.contains(&command.id)).take(ids.len());
         for part in parts.filter(|part| part.undone_by.is_none() && !part.is_held()) {
-            undos.push(Undo { album: Some(album.id().hex()), command: Some(part.id.hex()) });
+            undos.push(Undo { command: Some(part.id.hex()) }.in_album(Some(album.id().hex())));
         }
     }
     undos
 }
 
 /// Takes a command back, with all other parts of its change. The undos are one change in turn.
-pub(super) async fn undo_whole_change(node: &Handle, undo: Undo) -> Result<UndoReport> {
+pub(super) async fn undo_whole_change(node: &Handle, undo: InAlbum<Undo>) -> Result<UndoReport> {
     let (parts, undo) = node.read_snapshot(move |node| (undos_of_change(node, &undo), undo)).await?;
     if parts.len() < 2 {
         return undo_with_other_half(node, undo).await;
     }
 
-    Box::pin(undo.clone().ask_first(node)).await?;
+    Box::pin(undo.command.clone().ask_first(undo.album.clone(), node)).await?;
 
     let node = &node.for_one_change();
     let (mut whole, mut first_failure): (Option<UndoReport>, Option<Failure>) = (None, None);

@@ -5,11 +5,11 @@ use albums_commands::copying::undoing::{Half, Link, MOVES};
 use commands_core::prelude::*;
 
 /// If the command that `undo` means is half of a move whose other half is still in effect on this machine: both.
-fn find_move(node: &Snapshot, undo: &Undo) -> Option<(Half, Link)> {
+fn find_move(node: &Snapshot, undo: &InAlbum<Undo>) -> Option<(Half, Link)> {
     let album = node.album_id(undo.album.as_deref()).ok()?;
     // Most albums have no move, and planning an undo reads the history.
     MOVES.scan(node.db(), &album).first()?;
-    let half = (album, undo.plan(node).ok()?.1.command.id);
+    let half = (album, undo.plan(undo.album.as_deref(), node).ok()?.1.command.id);
     let link = MOVES.get(node.db(), &half)?;
     let other_album = node.album(Some(&link.album.hex())).ok()?;
     let other = other_album.history().find(|command| command.id == link.command)?;
@@ -29,7 +29,7 @@ fn successor_name(node: &Snapshot, album: AlbumId) -> Option<String> {
 /// would leave them in no album.
 async fn undo_beside_successor(
     node: &Handle,
-    undo: Undo,
+    undo: InAlbum<Undo>,
     link: &Link,
     successor: &str,
 ) -> Result<UndoReport> {
@@ -40,7 +40,7 @@ async fn undo_beside_successor(
         return Err(Failure::new(Code::Denied, message, hint));
     }
 
-    let brought_back = undo.carry_out(node).await?;
+    let brought_back = undo.command.carry_out(undo.album, node).await?;
     let message = format!("the copies are not taken out of {successor}, as it has changed its owner since");
     let hint = format!("\0/removeImage --album {argument} NAME takes one out");
     Err(Failure::new(Code::Partial, message, hint).with_reply(brought_back))
@@ -48,9 +48,9 @@ async fn undo_beside_successor(
 
 /// Takes a command back, and if it is half of a move, the other half too. The images come back first, so that they are in one
 /// of the albums whenever this is cut off.
-pub(crate) async fn undo_with_other_half(node: &Handle, undo: Undo) -> Result<UndoReport> {
+pub(crate) async fn undo_with_other_half(node: &Handle, undo: InAlbum<Undo>) -> Result<UndoReport> {
     let (found, undo) = node.read_snapshot(move |node| (find_move(node, &undo), undo)).await?;
-    let Some((half, link)) = found else { return undo.carry_out(node).await };
+    let Some((half, link)) = found else { return undo.command.carry_out(undo.album, node).await };
 
     let other_album = link.album;
     if let Some(successor) = node.with(move |node| successor_name(node, other_album)).await? {
@@ -59,15 +59,16 @@ pub(crate) async fn undo_with_other_half(node: &Handle, undo: Undo) -> Result<Un
 
     let other_half = (link.album, link.command);
     let (removal, adding) = if link.is_removal { (other_half, half) } else { (half, other_half) };
-    let undo_of = |(album, command): Half| Undo { album: Some(album.hex()), command: Some(command.hex()) };
-    let brought_back = undo_of(removal).carry_out(node).await?;
+    let undo_half =
+        |(album, command): Half| Undo { command: Some(command.hex()) }.carry_out(Some(album.hex()), node);
+    let brought_back = undo_half(removal).await?;
     if brought_back.left.iter().any(|entry| entry.why != "here") {
         let message = format!("not all images can come back to {}, so the copies stay", brought_back.album);
         let failure =
             Failure::new(Code::Partial, message, "\0/removeImage takes copies out of the other album");
         return Err(failure.with_reply(brought_back));
     }
-    let taken_out = undo_of(adding).carry_out(node).await.map_err(|failure| {
+    let taken_out = undo_half(adding).await.map_err(|failure| {
         let message = format!(
             "the images are back in {}, but their copies stay: {}",
             brought_back.album, failure.message

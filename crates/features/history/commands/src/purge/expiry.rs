@@ -7,23 +7,22 @@ use commands_core::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ExpireTrash {
-    pub album: Option<String>,
     /// In seconds; `None`: never.
     pub after: Option<u64>,
 }
 
 impl ExpireTrash {
-    pub(crate) fn new(album: Option<String>, time: &str) -> Result<Self> {
+    pub(crate) fn new(album: Option<String>, time: &str) -> Result<InAlbum<Self>> {
         let wrong = |hint: &str| {
             let message = format!("{time:?} is no time after which the trash can expire");
             Failure::new(Code::Usage, message, format!("{hint}; --expire never ends it"))
         };
         if ["never", "off", "none"].contains(&&*time.trim().to_lowercase()) {
-            return Ok(Self { album, after: None });
+            return Ok(Self { after: None }.in_album(album));
         }
         match period::parse(time).map_err(wrong)?.as_secs() {
             0 => Err(wrong("\0/emptyTrash deletes at once")),
-            seconds => Ok(Self { album, after: Some(seconds) }),
+            seconds => Ok(Self { after: Some(seconds) }.in_album(album)),
         }
     }
 }
@@ -34,11 +33,12 @@ impl Command for ExpireTrash {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let write = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             rights::require_role(node, album, Role::Owner)?;
             let message = match self.after.map(|seconds| period::text(Duration::from_secs(seconds))) {
                 Some(time) => format!(
@@ -61,9 +61,9 @@ impl Command for ExpireTrash {
                 edit_by(node, Origin::Person, album.id(), fact.into_iter().collect(), removes)?,
             ))
         };
-        let (message, durable) = node.with(write).await??;
+        let (message, durable) = call.node.with(write).await??;
         wait_until_stored(durable).await?;
-        node::purge::sweep(node).await;
+        node::purge::sweep(call.node).await;
         reply_done(message)
     }
 }

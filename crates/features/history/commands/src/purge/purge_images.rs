@@ -72,7 +72,6 @@ impl Typed for Arguments {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Purge {
-    pub album: Option<String>,
     /// `None`: the trash.
     pub which: Option<ImageChoice>,
     pub consent: Consent,
@@ -128,12 +127,12 @@ pub struct PurgedImage {
 
 impl Purge {
     pub(super) fn task(which: Option<ImageChoice>, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Purge { album: context.album(), which, consent: Consent::Ask }.into()))
+        Ok(DoorTask::Ask(Purge { which, consent: Consent::Ask }.in_album(context.album()).into()))
     }
 
     /// Asks whether to purge what `facts` lists.
-    fn question(self, facts: PurgeQuestion) -> Question {
-        let confirmed = Self { consent: Consent::Listed(facts.fingerprint.clone()), ..self };
+    fn question(self, album: Option<String>, facts: PurgeQuestion) -> Question {
+        let confirmed = Self { consent: Consent::Listed(facts.fingerprint.clone()), ..self }.in_album(album);
         Question::about(
             facts,
             "Delete permanently?",
@@ -143,8 +142,8 @@ impl Purge {
     }
 
     /// Also returns what is to be written.
-    fn plan(self, node: &Snapshot) -> Result<(Planned, AlbumId, Wish)> {
-        let album = node.album(self.album.as_deref())?;
+    fn plan(self, album_label: Option<&str>, node: &Snapshot) -> Result<(Planned, AlbumId, Wish)> {
+        let album = node.album(album_label)?;
         rights::require_role(node, album, Role::Contributor)?;
         let user = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let (plans, left) = match self.which {
@@ -255,40 +254,39 @@ impl PurgeRemarks {
 impl Command for Purge {
     const NAME: &str = "purge";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| match &request.which {
-        Some(which) => uncovered_by_removal(node, node.album(request.album.as_deref())?, which),
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, label, node| match &request.which {
+        Some(which) => uncovered_by_removal(node, node.album(label)?, which),
         None => Ok(Vec::new()),
     });
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("purge", |page| {
-        Ok(Purge {
-            album: page.album()?,
-            which: page.if_chosen(PageInput::stacks_or_trash)?,
-            consent: page.get("consent")?,
-        }
-        .into())
+        Ok(Purge { which: page.if_chosen(PageInput::stacks_or_trash)?, consent: page.get("consent")? }
+            .in_album(page.album()?)
+            .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = PurgedImages;
 
     fn agree(&mut self) {
         self.consent = Consent::All;
     }
 
-    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
-        Some((self.album.as_deref(), &mut self.which.as_mut()?.select))
+    fn selection(&mut self) -> Option<&mut SelectFlags> {
+        Some(&mut self.which.as_mut()?.select)
     }
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
-        let names = TypedNames::new(&self.album, &mut self.which.as_mut()?.names);
+        let names = TypedNames::new(&mut self.which.as_mut()?.names);
         Some(names.among(Among::AlbumAndTrash).for_deletion())
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let request = self.clone();
-        let (planned, edit) = plan_edit(node, Origin::Person, move |node| request.plan(node)).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (request, label) = (self.clone(), call.album.clone());
+        let (planned, edit) =
+            plan_edit(call.node, Origin::Person, move |node| request.plan(label.as_deref(), node)).await?;
         let album = edit.album();
 
         let mut purged = match planned {
@@ -296,30 +294,32 @@ impl Command for Purge {
             Planned::Question(mut facts) => {
                 let files = facts.images.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
                 facts.remarks.former_vaults =
-                    Box::pin(vaults_commands::continued::keeping(node, album, files)).await?;
-                return Err(self.question(facts).because("this deletes permanently"));
+                    Box::pin(vaults_commands::continued::keeping(call.node, album, files)).await?;
+                return Err(self.question(call.album, facts).because("this deletes permanently"));
             }
         };
 
-        let Some(command) = edit.write(node).await? else { return Ok(purged) };
+        let Some(command) = edit.write(call.node).await? else { return Ok(purged) };
         purged.id = Some(command.hex());
 
         // By name too, as the original may not be here to compare with, or was added without its place.
-        let (blobs, names) = (node.blobs.clone(), purged.purged.iter().map(|it| it.name.clone()).collect());
+        let (blobs, names) =
+            (call.node.blobs.clone(), purged.purged.iter().map(|it| it.name.clone()).collect());
         // What cannot be deleted now expires within a week.
         let _ = blocking(move || blobs.remove_uploads_named(&names)).await;
 
         let files =
             purged.purged.iter().filter_map(|image| Some((BlobHash::from_hex(&image.hash)?, image.size)));
         let files = files.collect();
-        let features: Vec<_> = node.features.iter().collect();
+        let features: Vec<_> = call.node.features.iter().collect();
         for feature in features {
-            feature.after_own_purge(node, album, &files).await?;
+            feature.after_own_purge(call.node, album, &files).await?;
         }
 
-        purged.devices = delete_and_ask(node, album, command).await?;
-        note_confirmed(node, album, &purged.purged, &mut purged.remarks.set_aside_by).await?;
-        purged.remarks.former_vaults = vaults_commands::continued::with_purged_files(node, album).await?;
+        purged.devices = delete_and_ask(call.node, album, command).await?;
+        note_confirmed(call.node, album, &purged.purged, &mut purged.remarks.set_aside_by).await?;
+        purged.remarks.former_vaults =
+            vaults_commands::continued::with_purged_files(call.node, album).await?;
         Ok(purged)
     }
 }

@@ -47,21 +47,19 @@ impl Typed for Arguments {
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let album = context.album();
         Ok(DoorTask::Ask(match self.call_back {
-            Some(digits) => CallBack { album, digits }.into(),
-            None => Purges { album, limit: self.limit }.into(),
+            Some(digits) => CallBack { digits }.in_album(album).into(),
+            None => Purges { limit: self.limit }.in_album(album).into(),
         }))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Purges {
-    pub album: Option<String>,
     pub limit: Option<usize>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CallBack {
-    pub album: Option<String>,
     pub digits: String,
 }
 
@@ -128,17 +126,18 @@ impl Command for Purges {
     const ONLY_LOOKS: bool = true;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("purges", |page| {
-        Ok(Purges { album: page.album()?, limit: page.limit(20)? }.into())
+        Ok(Purges { limit: page.limit(20)? }.in_album(page.album()?).into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = PurgeList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let id = node.with(move |node| node.album(self.album.as_deref()).map(Album::id)).await??;
-        node::purge::sweep(node).await;
-        node::purge::ask_members(node, id, ANSWER_WAIT).await;
-        let former_vaults = vaults_commands::continued::with_purged_files(node, id).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let id = call.node.with(move |node| node.album(call.album.as_deref()).map(Album::id)).await??;
+        node::purge::sweep(call.node).await;
+        node::purge::ask_members(call.node, id, ANSWER_WAIT).await;
+        let former_vaults = vaults_commands::continued::with_purged_files(call.node, id).await?;
         let read_list = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             let mut commands: BTreeMap<CommandId, Vec<Purge>> = BTreeMap::new();
@@ -162,7 +161,7 @@ impl Command for Purges {
                 purged_edits: edits,
             })
         };
-        node.read_snapshot(read_list).await?
+        call.node.read_snapshot(read_list).await?
     }
 }
 
@@ -173,14 +172,15 @@ impl Command for CallBack {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("call-back", |page| {
-        Ok(CallBack { album: page.album()?, digits: page.get("digits")? }.into())
+        Ok(CallBack { digits: page.get("digits")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = RestoredImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let plan = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             rights::require_role(node, album, Role::Contributor)?;
             let (commands, mut purges) = (album.ops_named(&self.digits), album.purges());
             purges.retain(|purge| commands == [purge.command]);
@@ -190,10 +190,10 @@ impl Command for CallBack {
             }
             call_back::plan(node, album, &purges)
         };
-        let (returning, edit) = plan_edit(node, Origin::Person, plan).await?;
-        let edit = admit_edit(node, &Way::Unchanged(AlbumChoice::User), edit).await?;
-        let (album, mut restored, _) = returning.write(node, edit).await?;
-        without_copy::ask_members(node, album, &mut restored.restored).await?;
+        let (returning, edit) = plan_edit(call.node, Origin::Person, plan).await?;
+        let edit = admit_edit(call.node, &Way::Unchanged(AlbumChoice::User), edit).await?;
+        let (album, mut restored, _) = returning.write(call.node, edit).await?;
+        without_copy::ask_members(call.node, album, &mut restored.restored).await?;
         Ok(restored)
     }
 }

@@ -61,7 +61,8 @@ impl Typed for Arguments {
             .refuse_if_empty("\0/restore sunset.jpg")?;
         let which = which.with_stacks(self.stacks.are_taken());
         Ok(DoorTask::Ask(
-            RestoreImages { album: self.albums.label(context), which, album_choice: AlbumChoice::User }
+            RestoreImages { which, album_choice: AlbumChoice::User }
+                .in_album(self.albums.label(context))
                 .into(),
         ))
     }
@@ -69,7 +70,6 @@ impl Typed for Arguments {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RestoreImages {
-    pub album: Option<String>,
     pub which: ImageChoice,
     pub album_choice: AlbumChoice,
 }
@@ -91,17 +91,18 @@ impl Command for RestoreImages {
     completes_names_in!(which.names, Trash);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = RestoredImages;
 
     fn for_photos(&self) -> Option<ForPhotos> {
         Some(ForPhotos { command: "restore", fields: json!({"stacks": true}), which: self.which.clone() })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (returning, edit) = self.admitted_edit(node).await?;
-        let (album, mut restored, command) = returning.write(node, edit).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (returning, edit) = self.admitted_edit(call.album.clone(), call.node).await?;
+        let (album, mut restored, command) = returning.write(call.node, edit).await?;
 
-        ask_members(node, album, &mut restored.restored).await?;
+        ask_members(call.node, album, &mut restored.restored).await?;
         restored.undo_id = command.map(|command| command.hex());
         Ok(restored)
     }
@@ -151,19 +152,24 @@ impl Returning {
 }
 
 impl RestoreImages {
-    async fn admitted_edit(self, node: &Handle) -> Result<(Returning, PlannedEdit)> {
+    async fn admitted_edit(
+        self,
+        album_label: Option<String>,
+        node: &Handle,
+    ) -> Result<(Returning, PlannedEdit)> {
         let way = Way::Unchanged(self.album_choice);
-        let (returning, edit) = plan_edit(node, Origin::Person, move |node| self.plan(node)).await?;
+        let (returning, edit) =
+            plan_edit(node, Origin::Person, move |node| self.plan(album_label.as_deref(), node)).await?;
         Ok((returning, admit_edit(node, &way, edit).await?))
     }
 
     /// Fails with the gate's question, if it has one, and changes nothing.
-    pub async fn ask_first(self, node: &Handle) -> Result<()> {
-        only_question(Box::pin(self.admitted_edit(node)).await)
+    pub async fn ask_first(self, album_label: Option<String>, node: &Handle) -> Result<()> {
+        only_question(Box::pin(self.admitted_edit(album_label.clone(), node)).await)
     }
 
-    fn plan(self, node: &Snapshot) -> Result<(Returning, AlbumId, Wish)> {
-        let album = node.album(self.album.as_deref())?;
+    fn plan(self, album_label: Option<&str>, node: &Snapshot) -> Result<(Returning, AlbumId, Wish)> {
+        let album = node.album(album_label)?;
         rights::require_role(node, album, Role::Contributor)?;
         let which = self.which.refuse_if_empty("\0/restore sunset.jpg")?;
         let removed_images = album.gone();

@@ -41,14 +41,12 @@ impl Typed for Arguments {
             return Ok(DoorTask::Ask(ExpireTrash::new(album, &time)?.into()));
         }
 
-        Ok(DoorTask::Ask(Trash { album, ..self.list }.into()))
+        Ok(DoorTask::Ask(self.list.in_album(album).into()))
     }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 pub struct Trash {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Show at most N images (default: all; at the prompt: a page)
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
@@ -105,6 +103,7 @@ impl Command for Trash {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfAlbum;
     type Reply = TrashList;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -117,19 +116,20 @@ impl Command for Trash {
         (!page.images.is_empty() && (offset as u64) < page.total).then(|| Self { offset, ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (album_id, mut trash) = node.read_snapshot(move |node| self.read_trash(node)).await??;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (album_id, mut trash) =
+            call.node.read_snapshot(move |node| self.read_trash(call.album.as_deref(), node)).await??;
 
         let removals = trash.images.iter_mut().map(|image| (&image.removal, &mut image.removed)).collect();
-        fill_arrival_times(node, album_id, removals).await?;
+        fill_arrival_times(call.node, album_id, removals).await?;
         Ok(trash)
     }
 }
 
 impl Trash {
     /// Reads the list, still without the times at which the images were removed.
-    fn read_trash(self, node: &Snapshot) -> Result<(AlbumId, TrashList)> {
-        let album = node.album(self.album.as_deref())?;
+    fn read_trash(self, album_label: Option<&str>, node: &Snapshot) -> Result<(AlbumId, TrashList)> {
+        let album = node.album(album_label)?;
         let mut removed_images = album.gone();
 
         let count_with_edits = removed_images.len();

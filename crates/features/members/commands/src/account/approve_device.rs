@@ -86,14 +86,15 @@ impl Command for ApproveDevice {
         Ok(ApproveDevice { password: page.get("password")? }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = DeviceCode;
 
     fn set_password(&mut self, password: Secret) {
         self.password = password;
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        with_password(self.password, |password| make_code(node, password)).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        with_password(self.password, |password| make_code(call.node, password)).await
     }
 }
 
@@ -175,12 +176,13 @@ impl Command for Approval {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("approval", |_| Ok(Approval {}.into()))];
 
+    type Scope = OfHome;
     type Reply = ApprovedDevice;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let handle = node.clone();
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let handle = call.node.clone();
         // In one step, so that a wait that is cancelled in between still ends the code.
-        let take_approval = node.with(move |node| {
+        let take_approval = call.node.with(move |node| {
             let outcome = node.codes.take_approval_outcome()?;
             let number = node.codes.device_approval.as_ref().map(device::DeviceApproval::number);
             Some((outcome, EndCodeOnDrop { handle, number }))

@@ -121,19 +121,20 @@ impl Command for ChangePassword {
         Ok(ChangePassword { root_key_from, new_password: page.new_password("new_password")? }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = ChangedPassword;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if !(1..=PASSWORD_BYTES_MAX).contains(&self.new_password.0.len()) {
             let message = format!("a password has 1 to {PASSWORD_BYTES_MAX} bytes");
             return Err(Failure::new(Code::Usage, message, "choose another new password"));
         }
-        let (account, new_password) = (&own_account(node).await?, &self.new_password);
+        let (account, new_password) = (&own_account(call.node).await?, &self.new_password);
         match self.root_key_from {
             RootKeySource::Password(old_password) => {
                 let attempt = |spelling: Secret| async move {
-                    let root = unlock_account(node, account, &spelling).await?;
-                    change(node, account, root, new_password, progress_sender).await
+                    let root = unlock_account(call.node, account, &spelling).await?;
+                    change(call.node, account, root, new_password, call.progress).await
                 };
                 with_password(old_password, attempt).await
             }
@@ -143,7 +144,7 @@ impl Command for ChangePassword {
                     let message = format!("these are not the recovery words of {}", account.name);
                     return Err(Failure::new(Code::Auth, message, "are they those of another account?"));
                 }
-                change(node, account, root, new_password, progress_sender).await
+                change(call.node, account, root, new_password, call.progress).await
             }
         }
     }

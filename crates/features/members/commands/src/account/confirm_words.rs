@@ -57,17 +57,18 @@ impl Command for ConfirmWords {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let account = own_account(node).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let account = own_account(call.node).await?;
         let root = KeyPair::from_seed(&*recovery::seed_of(&self.words.0)?);
         if root.public() != account.certificate.root {
             let message = format!("these are the words of another account than {}", account.name);
             return Err(Failure::new(Code::Auth, message, "\0/recoveryWords shows the right ones"));
         }
 
-        note_confirmed(node).await?;
+        note_confirmed(call.node).await?;
         reply_done("these are your recovery words; keep them away from this computer")
     }
 }

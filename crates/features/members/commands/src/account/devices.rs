@@ -57,14 +57,15 @@ impl Command for Devices {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("devices", |_| Ok(Devices {}.into()))];
 
+    type Scope = OfHome;
     type Reply = DeviceList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let account = own_account(node).await?;
-        let central_list = match central::wait_for_client(node, LIST_WAIT).await {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let account = own_account(call.node).await?;
+        let central_list = match central::wait_for_client(call.node, LIST_WAIT).await {
             Ok(client) => {
                 // An error is ignored: the session may not be open yet.
-                let _ = central::compare_devices(node, &client).await;
+                let _ = central::compare_devices(call.node, &client).await;
                 client.devices().await.ok()
             }
             Err(_) => None,
@@ -76,7 +77,7 @@ impl Command for Devices {
             .map(|entry| entry.cert.device)
             .collect();
         let certificate = account.certificate;
-        let devices = node.with(move |node| list_devices(node, &certificate, &online)).await?;
+        let devices = call.node.with(move |node| list_devices(node, &certificate, &online)).await?;
         let complete = central_list.is_some();
         Ok(DeviceList { user: account.name, devices, complete })
     }

@@ -92,19 +92,20 @@ impl Command for Escrow {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = EscrowState;
 
     fn set_password(&mut self, password: Secret) {
         self.password = password;
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if self.what == EscrowChoice::On {
-            with_password(self.password, |password| turn_on(node, password)).await?;
+            with_password(self.password, |password| turn_on(call.node, password)).await?;
         }
 
-        let account = own_account(node).await?;
-        let client = client_with_session(node, &account).await?;
+        let account = own_account(call.node).await?;
+        let client = client_with_session(call.node, &account).await?;
         if self.what == EscrowChoice::Off {
             let no_key = None;
             client.escrow_put(no_key).await.map_err(central::client_failure)?;

@@ -75,24 +75,25 @@ impl Command for Link {
         Ok(Link { code, host }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = RecoveredAccount;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let code = codes::parse_code(&self.code)?;
-        refuse_if_has_account(node).await?;
-        let _trial = locate::CentralOnTrial::begin(node).await?;
-        locate::find_central(node, code.number, self.host, MailboxKind::Device, CENTRAL_WAIT).await?;
-        let client = central::wait_for_client(node, CENTRAL_WAIT).await?;
+        refuse_if_has_account(call.node).await?;
+        let _trial = locate::CentralOnTrial::begin(call.node).await?;
+        locate::find_central(call.node, code.number, self.host, MailboxKind::Device, CENTRAL_WAIT).await?;
+        let client = central::wait_for_client(call.node, CENTRAL_WAIT).await?;
 
         let joiner = Joiner::new(code.clone(), *random_seed());
-        let mut mail = node.with(|node| node.codes.mail.subscribe()).await?;
+        let mut mail = call.node.with(|node| node.codes.mail.subscribe()).await?;
         let opening =
             client.knock(code.number, joiner.first_message()).await.map_err(central::client_failure)?;
         let exchange = opening.exchange;
 
         let (body, end) = next_answer(&mut mail, exchange).await?;
         let (central_key, device_name) =
-            node.with(|node| (node.central.key.map(Digest), node.config.device_name.clone())).await?;
+            call.node.with(|node| (node.central.key.map(Digest), node.config.device_name.clone())).await?;
         let (offer, owner) = match check_offer(&joiner, &body, central_key) {
             Ok(checked) => checked,
             Err(fault) => {
@@ -106,7 +107,7 @@ impl Command for Link {
 
         let device = KeyPair::from_seed(&random_seed());
         // Somebody may have registered an account here meanwhile.
-        refuse_if_has_account(node).await?;
+        refuse_if_has_account(call.node).await?;
         let (no_certificate, no_end) = (None, None);
         let claim = offer.make_claim(offer.central, &device_name, &device, no_certificate);
         client.mail(exchange, claim, no_end).await.map_err(central::client_failure)?;
@@ -114,8 +115,8 @@ impl Command for Link {
         let (body, _) = next_answer(&mut mail, exchange).await?;
         let account = account_from_answer(&offer, &owner, &body, &device)?;
 
-        let mut reply = log_in(node, &client, account).await?;
-        Box::pin(super::returning::add_unlisted_albums(node, &mut reply)).await?;
+        let mut reply = log_in(call.node, &client, account).await?;
+        Box::pin(super::returning::add_unlisted_albums(call.node, &mut reply)).await?;
         Ok(reply)
     }
 }

@@ -86,10 +86,11 @@ impl Command for Login {
         Ok(Login { user: page.get("user")?, password: page.get("password")? }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = LoginReply;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        with_password(self.password, |password| login(node, &self.user, password)).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        with_password(self.password, |password| login(call.node, &self.user, password)).await
     }
 }
 

@@ -29,15 +29,16 @@ impl Command for Logout {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const NEEDS_FIRST_SYNC: bool = false;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let SignedOut { net, sessions, name } = node.with(sign_out).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let SignedOut { net, sessions, name } = call.node.with(sign_out).await?;
         if let Some(net) = net {
             net.shutdown().await;
         }
         let silent_centrals = end_sessions(sessions).await;
-        node.with(|node| node.central.request_update()).await?;
+        call.node.with(|node| node.central.request_update()).await?;
         let Some(name) = name else { return reply_done("nobody was logged in") };
         let mut done = format!("{name} is logged out; albums and keys stay on this computer");
         if !silent_centrals.is_empty() {

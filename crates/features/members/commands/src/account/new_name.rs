@@ -24,10 +24,11 @@ impl Command for CheckNewName {
     const NEEDS_FIRST_SYNC: bool = false;
     const MAY_MAKE_HOME: bool = true;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        check(node, &self.user).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        check(call.node, &self.user).await
     }
 }
 

@@ -123,14 +123,15 @@ impl Command for Recover {
     })
     .with_details()];
 
+    type Scope = OfHome;
     type Reply = RecoveredAccount;
 
     fn agree(&mut self) {
         self.anew = true;
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        reaching::run(self, node, progress_sender).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        reaching::run(self, call).await
     }
 }
 
@@ -143,7 +144,8 @@ impl NamesPlace for Recover {
         &mut self.fingerprint
     }
 
-    async fn run_at_place(self, node: &Handle, progress_sender: &ProgressSender) -> Result<RecoveredAccount> {
+    async fn run_at_place(self, call: Call<'_>) -> Result<RecoveredAccount> {
+        let Call { node, progress: progress_sender, .. } = call;
         let Self { user, words, password, anew, vault, host, .. } = self;
         let root = KeyPair::from_seed(&*recovery::seed_of(&words.0)?);
         let make_account = async {
@@ -219,7 +221,7 @@ async fn set_password_here(
     }
 
     let change = ChangePassword { root_key_from: RootKeySource::Words(words), new_password: password };
-    match change.run(node, progress_sender).await {
+    match change.run(Call::of_home(node, progress_sender)).await {
         Err(failure) if failure.code == Code::Unreachable => Ok(false),
         other => other.map(|_| true),
     }

@@ -51,14 +51,15 @@ impl Command for RecoveryWords {
         Ok(RecoveryWords { password: page.get("password")? }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = AccountWords;
 
     fn set_password(&mut self, password: Secret) {
         self.password = password;
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        with_password(self.password, |password| read_words(node, password)).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        with_password(self.password, |password| read_words(call.node, password)).await
     }
 }
 

@@ -158,11 +158,12 @@ impl Command for Register {
     const FROM_PAGE: &[PageRule] =
         &[PageRule::at_home("register", |page| Ok(page_input::new_account(page)?.into()))];
 
+    type Scope = OfHome;
     type Reply = Session;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let has_code = false;
-        self.make_account(node, has_code, progress_sender).await
+        self.make_account(call.node, has_code, call.progress).await
     }
 }
 

@@ -94,6 +94,7 @@ impl Command for RevokeDevice {
         .with_details(),
     ];
 
+    type Scope = OfHome;
     type Reply = RevokedDevice;
 
     fn set_password(&mut self, password: Secret) {
@@ -105,7 +106,7 @@ impl Command for RevokeDevice {
         self.last_copies = LastCopiesConsent::FetchAndGoOn;
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if !self.is_confirmed {
             let prompt = format!("Revoke {}? It cannot come back as that device.", clean(&self.device));
             let confirmed = RevokeDevice { is_confirmed: true, ..self };
@@ -116,10 +117,10 @@ impl Command for RevokeDevice {
 
         let who = CutOff::Device(self.device.clone());
         let request_with = |last_copies| RevokeDevice { last_copies, ..self.clone() }.into();
-        secure_last_copies(who, self.last_copies, request_with, node, progress_sender).await?;
+        secure_last_copies(who, self.last_copies, request_with, call.node, call.progress).await?;
 
         with_password(self.password, |password| {
-            Box::pin(revoke(node, &self.device, password, progress_sender))
+            Box::pin(revoke(call.node, &self.device, password, call.progress))
         })
         .await
     }

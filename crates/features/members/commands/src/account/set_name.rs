@@ -57,20 +57,21 @@ impl Command for SetName {
     const FROM_PAGE: &[PageRule] =
         &[PageRule::at_home("set-name", |page| Ok(SetName { name: page.get("name")? }.into()))];
 
+    type Scope = OfHome;
     type Reply = ChosenName;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let name = self.name.as_deref().map(checked).transpose()?;
         let read = |node: &mut Node| {
             let me = node.user().filter(|_| node.signed_in)?;
             Some((me, node.db().clone(), OwnName::read(me, node.db(), &node.engine)))
         };
-        let (me, db, before) = node.with(read).await?.ok_or_else(|| edit_failure(EditError::NoUser))?;
+        let (me, db, before) = call.node.with(read).await?.ok_or_else(|| edit_failure(EditError::NoUser))?;
         if let Some(name) = name.filter(|name| *name != before.name().unwrap_or_default()) {
             let write = before.replacement(name, clock_ms());
             blocking(move || db.commit_wait(vec![write])).await.map_err(|error| error.failure())?;
         }
-        let (own, writes) = called::tell_all(node, me).await?;
+        let (own, writes) = called::tell_all(call.node, me).await?;
         for write in writes {
             wait_until_stored(write).await?;
         }
@@ -79,7 +80,7 @@ impl Command for SetName {
             let shown = NamesToShow::in_home(node).get(&user).to_owned();
             ChosenName { user, name, shown }
         };
-        node.with(describe).await
+        call.node.with(describe).await
     }
 }
 

@@ -17,8 +17,6 @@ const LOOKUP_WAIT: Duration = Duration::from_secs(5);
   calotype add-user bob
   /addUser carol --role viewer")]
 pub struct AddUser {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Account name
     pub user: String,
     /// Role of the new member (default: contributor)
@@ -30,39 +28,39 @@ impl Typed for AddUser {
     arguments_are!([One(NewMember)]);
 
     fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
-        self.album = context.album();
         self.user = check::user_name(&check::without_spaces(&self.user))?;
-        Ok(DoorTask::Ask(self.into()))
+        Ok(DoorTask::Ask(self.in_album(context.album()).into()))
     }
 }
 
 impl AddUser {
-    /// As contributor of the current album.
+    /// As a contributor.
     pub fn new(user: impl Into<String>) -> Self {
-        Self { album: None, user: user.into(), role: None }
+        Self { user: user.into(), role: None }
     }
 }
 
 impl Command for AddUser {
     const NAME: &str = "add-user";
     const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::Named(album)));
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = Membership;
 
-    fn given_originals(&self) -> Option<GivenOriginals> {
-        (self.role == Some(GivenRole::Curator)).then(|| GivenOriginals::InTrash(self.album.clone()))
+    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+        (self.role == Some(GivenRole::Curator)).then_some(GivenOriginals::InTrash(album))
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let new_role = self.role.map_or(Role::Contributor, Role::from);
         let needed_role = if new_role == Role::Curator { Role::Owner } else { Role::Curator };
-        rights::require_role_in(node, self.album.as_deref(), needed_role).await?;
-        let user = find_user(node, &self.user).await?;
+        rights::require_role_in(call.node, call.album.as_deref(), needed_role).await?;
+        let user = find_user(call.node, &self.user).await?;
         let is_role_given = self.role.is_some();
         let write_grant = move |node: &mut Node| {
-            let (name, album) = (self.user, node.album(self.album.as_deref())?);
+            let (name, album) = (self.user, node.album(call.album.as_deref())?);
             let (id, old_role) = (album.id(), album.role_of(&user));
             let is_owner = node.my_role(album) == Role::Owner;
             // Refuses a name that this machine knows with another key.
@@ -85,16 +83,16 @@ impl Command for AddUser {
             // They are a member already, and nothing is written.
             Ok(RoleChange { album: id, user, was: old_role, role: old_role, durable: None, before: None })
         };
-        let change = node.with(write_grant).await??;
+        let change = call.node.with(write_grant).await??;
         let (id, granted_role) = (change.album, change.role);
-        let mut membership = change.announce(node).await?;
+        let mut membership = change.announce(call.node).await?;
 
         if is_role_given && new_role < granted_role {
-            let (lowered, _) = Box::pin(change_role_of(node, id, user, new_role)).await?;
+            let (lowered, _) = Box::pin(change_role_of(call.node, id, user, new_role)).await?;
             membership.role = lowered.role;
         }
 
-        membership.still_paused = node.with(move |node| node.is_paused(id, user)).await?;
+        membership.still_paused = call.node.with(move |node| node.is_paused(id, user)).await?;
         Ok(membership)
     }
 }

@@ -6,21 +6,21 @@
 use commands_core::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct BeforeLettingIn {
-    pub album: Option<String>,
-}
+pub struct BeforeLettingIn {}
 
 impl Command for BeforeLettingIn {
     const NAME: &str = "before-letting-in";
     const ACCESS: Access = Access::Local;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::Named(album)));
 
-    const FROM_PAGE: &[PageRule] =
-        &[PageRule::at_home("before-letting-in", |page| Ok(BeforeLettingIn { album: page.album()? }.into()))];
+    const FROM_PAGE: &[PageRule] = &[PageRule::at_home("before-letting-in", |page| {
+        Ok(BeforeLettingIn {}.in_album(page.album()?).into())
+    })];
 
+    type Scope = OfAlbum;
     type Reply = DoneMessage;
 
-    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, _call: Call<'_>) -> Result<Self::Reply> {
         reply_done("nothing is left to ask")
     }
 }

@@ -43,13 +43,12 @@ impl Typed for Arguments {
             return Ok(DoorTask::Ask(Chat::removing(album, lines).into()));
         }
 
-        Ok(DoorTask::Ask(Chat { album, limit: self.limit, since: self.since, remove: None }.into()))
+        Ok(DoorTask::Ask(Chat { limit: self.limit, since: self.since, remove: None }.in_album(album).into()))
     }
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Chat {
-    pub album: Option<String>,
     pub limit: Option<usize>,
     /// Milliseconds since 1970.
     pub since: Option<u64>,
@@ -58,8 +57,8 @@ pub struct Chat {
 }
 
 impl Chat {
-    pub fn removing(album: Option<String>, lines: OwnLines) -> Self {
-        Self { album, remove: Some(lines), ..Self::default() }
+    pub fn removing(album: Option<String>, lines: OwnLines) -> InAlbum<Self> {
+        Self { remove: Some(lines), ..Self::default() }.in_album(album)
     }
 }
 
@@ -99,27 +98,24 @@ impl Command for Chat {
     const FROM_PAGE: &[PageRule] = &[
         PageRule::at_home("remove-chat", |page| {
             let lines = OwnLines::Exactly { text: page.get("text")?, at: page.get("at")? };
-            Ok(Chat { album: page.album()?, limit: None, since: None, remove: Some(lines) }.into())
+            Ok(Chat { limit: None, since: None, remove: Some(lines) }.in_album(page.album()?).into())
         }),
         PageRule::anywhere("chat", |page| {
-            Ok(Chat {
-                album: page.album()?,
-                limit: page.limit(200)?,
-                since: page.get("since")?,
-                remove: None,
-            }
-            .into())
+            Ok(Chat { limit: page.limit(200)?, since: page.get("since")?, remove: None }
+                .in_album(page.album()?)
+                .into())
         }),
     ];
 
+    type Scope = OfAlbum;
     type Reply = ChatReply;
 
     fn lay_out(&mut self, layout: Layout) {
         self.limit = self.limit.or(layout.lines_per_page);
     }
 
-    fn one_album(&self) -> Option<OneAlbum> {
-        self.only_looks().then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::ReadsFacts })
+    fn album_use(&self) -> Option<AlbumUse> {
+        self.only_looks().then_some(AlbumUse::ReadsFacts)
     }
 
     fn only_looks(&self) -> bool {
@@ -130,17 +126,13 @@ impl Command for Chat {
         self.remove.is_some()
     }
 
-    fn album(&self) -> Option<&str> {
-        self.album.as_deref()
-    }
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if let Some(lines) = self.remove {
-            return lines.remove(node, self.album).await.map(ChatReply::from);
+            return lines.remove(call.node, call.album).await.map(ChatReply::from);
         }
 
         let read_lines = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let earliest = self.since.unwrap_or(0);
             let all_lines: Vec<_> = album.chat().filter(|line| line.at >= earliest).collect();
             let total = all_lines.len();
@@ -154,7 +146,7 @@ impl Command for Chat {
             });
             Ok(ChatLines { album: album.name().to_owned(), lines: lines.collect(), total: total as u64 })
         };
-        node.with(read_lines).await?.map(ChatReply::Lines)
+        call.node.with(read_lines).await?.map(ChatReply::Lines)
     }
 }
 

@@ -19,7 +19,6 @@ const LISTED_MS: u64 = 2 * vault_format::DAY_MS;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InviteLink {
-    pub album: Option<String>,
     pub role: String,
     pub uses: u32,
 }
@@ -42,22 +41,24 @@ pub struct MadeLink {
 impl Command for InviteLink {
     const NAME: &str = "invite-link";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::Named(album)));
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("invite-link", |page| {
-        Ok(InviteLink { album: page.album()?, role: page.get("role")?, uses: page.uses()? }.into())
+        Ok(InviteLink { role: page.get("role")?, uses: page.uses()? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = MadeLink;
 
-    fn given_originals(&self) -> Option<GivenOriginals> {
-        (self.role == Role::Curator.to_string()).then(|| GivenOriginals::InTrash(self.album.clone()))
+    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+        (self.role == Role::Curator.to_string()).then_some(GivenOriginals::InTrash(album))
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, role, uses } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { role, uses } = self;
+        let album = call.album;
         let role = Role::try_from(role).ok().filter(|role| (Role::Viewer..=Role::Curator).contains(role));
         let seats =
             u8::try_from(uses).ok().filter(|_| (1..=::central::limits::MAILBOX_USES_MAX).contains(&uses));
@@ -68,9 +69,10 @@ impl Command for InviteLink {
             let id = crate::people::invite::may_invite(node, album.as_deref(), role)?;
             album_here(node, id).map(|album| (id, album.name().to_owned(), shared_vaults(album)))
         };
-        let (id, album, shared) = node.with(read).await??;
+        let (id, album, shared) = call.node.with(read).await??;
         let is_public = |address: &str| Place::stated(address, &[]).is_some_and(|it| it.address.is_public());
-        let mut vaults: Vec<_> = node
+        let mut vaults: Vec<_> = call
+            .node
             .vaults()
             .of(id)
             .into_iter()
@@ -99,7 +101,8 @@ impl Command for InviteLink {
             at,
         };
         wait_until_stored(
-            node.with(move |node| edit_by(node, Origin::Person, id, vec![Fact::Invite(invite)], Vec::new()))
+            call.node
+                .with(move |node| edit_by(node, Origin::Person, id, vec![Fact::Invite(invite)], Vec::new()))
                 .await??,
         )
         .await?;

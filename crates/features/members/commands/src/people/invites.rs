@@ -61,12 +61,13 @@ impl Command for Invites {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("invites", |_| Ok(Invites {}.into()))];
 
+    type Scope = OfHome;
     type Reply = InviteList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // If the central cannot be reached, the states are those of its last answer.
-        let fresh_codes = match central::wait_for_client(node, Duration::ZERO).await {
-            Ok(client) => own_codes::update_states(node, &client).await.ok(),
+        let fresh_codes = match central::wait_for_client(call.node, Duration::ZERO).await {
+            Ok(client) => own_codes::update_states(call.node, &client).await.ok(),
             Err(_) => None,
         };
         let build_reply = move |node: &mut Node| {
@@ -97,7 +98,7 @@ impl Command for Invites {
             let invites = entries.chain(crate::people::invite_link::entries(node)).collect();
             InviteList { invites }
         };
-        node.with(build_reply).await
+        call.node.with(build_reply).await
     }
 }
 

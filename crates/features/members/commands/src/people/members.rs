@@ -17,10 +17,7 @@ const DATE_COLUMNS: usize = 10;
 #[command(after_help = "Example:
   calotype members
   /members")]
-pub struct Members {
-    #[arg(skip)]
-    pub album: Option<String>,
-}
+pub struct Members {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MemberList {
@@ -56,7 +53,7 @@ pub struct Member {
 }
 
 impl Typed for Members {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Members {
@@ -66,10 +63,11 @@ impl Command for Members {
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 
+    type Scope = OfAlbum;
     type Reply = MemberList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.read_snapshot(move |node| list_members(node, self.album.as_deref())).await?
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        call.node.read_snapshot(move |node| list_members(node, call.album.as_deref())).await?
     }
 }
 

@@ -25,8 +25,6 @@ const ALBUMS_NAMED: usize = 10;
   calotype remove-user bob
   /removeUser bob --all-albums")]
 pub struct RemoveUser {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Account name
     pub user: String,
     /// Remove them from every album on this computer in which you may do that
@@ -57,11 +55,10 @@ struct FurtherRemoval {
 impl Typed for RemoveUser {
     arguments_are!([One(Member)].deleting());
 
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl RemoveUser {
-    /// Removes a member from the current album.
     pub fn new(user: impl Into<String>) -> Self {
         Self { user: user.into(), ..Self::default() }
     }
@@ -76,35 +73,39 @@ impl Command for RemoveUser {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("remove-user", |page| {
         let (album, user) = (page.album()?, page.get("user")?);
-        Ok(RemoveUser { album, user, all_albums: false, last_copies: LastCopiesConsent::GoOn }.into())
+        Ok(RemoveUser { user, all_albums: false, last_copies: LastCopiesConsent::GoOn }
+            .in_album(album)
+            .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = Membership;
 
     fn agree(&mut self) {
         self.last_copies = LastCopiesConsent::FetchAndGoOn;
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let label = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { self.album.clone() };
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let label = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { call.album.clone() };
 
         let who = CutOff::Member { album: label.clone(), user: self.user.clone() };
-        let request_with = |last_copies| RemoveUser { last_copies, ..self.clone() }.into();
-        secure_last_copies(who, self.last_copies, request_with, node, progress_sender).await?;
+        let request_with =
+            |last_copies| RemoveUser { last_copies, ..self.clone() }.in_album(call.album.clone()).into();
+        secure_last_copies(who, self.last_copies, request_with, call.node, call.progress).await?;
 
         let find = move |node: &mut Node| find_removals(node, label.as_deref(), &self.user);
-        let (user, albums) = node.with(find).await??;
+        let (user, albums) = call.node.with(find).await??;
 
         let mut removals = Vec::new();
         for album in albums {
-            let removed = Box::pin(change_role_of(node, album, user, Role::None)).await;
+            let removed = Box::pin(change_role_of(call.node, album, user, Role::None)).await;
             let (membership, shut_out) = removed.map_err(|failure| after_removals(failure, &removals))?;
             removals.push(FurtherRemoval { membership, shut_out });
         }
 
         let FurtherRemoval { membership, shut_out } = removals.remove(0);
-        let mut others = node.with(move |node| OtherAlbums::with_member(node, user)).await?;
+        let mut others = call.node.with(move |node| OtherAlbums::with_member(node, user)).await?;
         others.also_removed = removals;
 
         let other_albums = (others != OtherAlbums::default()).then_some(others);

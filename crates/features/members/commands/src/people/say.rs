@@ -29,15 +29,13 @@ impl Typed for Arguments {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Say {
-    /// `None`: the current one.
-    pub album: Option<String>,
     pub text: String,
 }
 
 impl Say {
-    pub fn new(album: Option<String>, text: impl Into<String>) -> Self {
+    pub fn new(album: Option<String>, text: impl Into<String>) -> InAlbum<Self> {
         let text = text.into();
-        Self { album, text }
+        Self { text }.in_album(album)
     }
 }
 
@@ -48,12 +46,14 @@ impl Command for Say {
     needs_one_album!(Edits);
     changes_album!();
 
-    const FROM_PAGE: &[PageRule] =
-        &[PageRule::anywhere("say", |page| Ok(Say { album: page.album()?, text: page.get("text")? }.into()))];
+    const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("say", |page| {
+        Ok(Say { text: page.get("text")? }.in_album(page.album()?).into())
+    })];
 
+    type Scope = OfAlbum;
     type Reply = ChatLine;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let bytes = self.text.len();
         if bytes > CHAT_BYTES_MAX {
             let message =
@@ -69,7 +69,7 @@ impl Command for Say {
             return Err(Failure::new(Code::Usage, message, "\0/quitAlbum does that; or use other words"));
         }
         let write_line = move |node: &mut Node| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             rights::require_role(node, album, Role::Viewer)?;
             // `now` is the time for the node's own timers, and `at` the time of day that the line states.
             let (id, now, at) = (album.id(), node.now(), clock_ms());
@@ -83,7 +83,7 @@ impl Command for Say {
             let token = node.engine.say(now, id, self.text, at).map_err(edit_failure)?;
             Ok::<_, Failure>((chat_line, node.durable(token)))
         };
-        let (chat_line, durable) = node.with(write_line).await??;
+        let (chat_line, durable) = call.node.with(write_line).await??;
         wait_until_stored(durable).await?;
         Ok(chat_line)
     }

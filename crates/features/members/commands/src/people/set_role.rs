@@ -7,7 +7,6 @@ use commands_core::prelude::*;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SetRole {
-    pub album: Option<String>,
     /// A member's name.
     pub user: String,
     /// What they may do from now on.
@@ -21,16 +20,17 @@ impl Command for SetRole {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-role", |page| {
-        Ok(SetRole { album: page.album()?, user: page.get("user")?, role: page.required("role")? }.into())
+        Ok(SetRole { user: page.get("user")?, role: page.required("role")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = Membership;
 
-    fn given_originals(&self) -> Option<GivenOriginals> {
-        (self.role == GivenRole::Curator).then(|| GivenOriginals::InTrash(self.album.clone()))
+    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+        (self.role == GivenRole::Curator).then_some(GivenOriginals::InTrash(album))
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        change_role(node, self.album, self.user, self.role.into()).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        change_role(call.node, call.album, self.user, self.role.into()).await
     }
 }

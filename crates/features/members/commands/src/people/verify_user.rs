@@ -78,21 +78,22 @@ impl Command for VerifyUser {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = SafetyWords;
 
     fn agree(&mut self) {
         self.confirm = true;
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let user_at_central = match central::wait_for_client(node, LOOKUP_WAIT).await {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let user_at_central = match central::wait_for_client(call.node, LOOKUP_WAIT).await {
             Ok(client) => client.lookup(&self.user).await.ok().map(|found| found.user),
             Err(_) => None,
         };
-        let (words, durable) = node.with(move |node| self.read_words(node, user_at_central)).await??;
+        let (words, durable) = call.node.with(move |node| self.read_words(node, user_at_central)).await??;
         if let Some(durable) = durable {
             wait_until_stored(durable).await?;
-            node.with(Node::update_names).await?;
+            call.node.with(Node::update_names).await?;
         }
         Ok(words)
     }

@@ -27,8 +27,6 @@ const NAMED_MAX: usize = 200;
   calotype answers --let-out Anna
   /answers --remove 3f2a9c1b7d40")]
 pub struct Answers {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Approve the photos of this sender, or of `all` senders, so that links show them
     #[arg(long, value_name = "SENDER")]
     pub let_out: Option<String>,
@@ -83,7 +81,7 @@ struct Sent {
 }
 
 impl Typed for Answers {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Answers {
@@ -92,11 +90,13 @@ impl Command for Answers {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("answers", |page| {
-        Ok(Answers { album: page.album()?, let_out: page.get("let_out")?, remove: page.get("remove")? }
+        Ok(Answers { let_out: page.get("let_out")?, remove: page.get("remove")? }
+            .in_album(page.album()?)
             .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = AnswerList;
 
     fn only_looks(&self) -> bool {
@@ -107,30 +107,29 @@ impl Command for Answers {
         self.let_out.is_some() || self.remove.is_some()
     }
 
-    fn album(&self) -> Option<&str> {
-        self.album.as_deref()
-    }
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if !self.changes() {
             let read = move |node: &Snapshot| {
-                node.album(self.album.as_deref())
+                node.album(call.album.as_deref())
                     .map(|album| (album.id(), list(album, &all_sent(album), None)))
             };
-            let (album, answers) = node.read_snapshot(read).await??;
-            let outside = super::outside_album::read(node, Some(album.hex())).await?;
+            let (album, answers) = call.node.read_snapshot(read).await??;
+            let outside = super::outside_album::read(call.node, Some(album.hex())).await?;
             return Ok(AnswerList { outside, ..answers });
         }
 
-        let (list, edit) = plan_edit(node, Origin::Person, move |node: &Snapshot| self.plan(node)).await?;
-        let id = edit.write(node).await?.map(|command| command.hex());
+        let (list, edit) = plan_edit(call.node, Origin::Person, move |node: &Snapshot| {
+            self.plan(call.album.as_deref(), node)
+        })
+        .await?;
+        let id = edit.write(call.node).await?.map(|command| command.hex());
         Ok(AnswerList { id, ..list })
     }
 }
 
 impl Answers {
-    fn plan(&self, node: &Snapshot) -> Result<(AnswerList, AlbumId, Wish)> {
-        let album = node.album(self.album.as_deref())?;
+    fn plan(&self, album_label: Option<&str>, node: &Snapshot) -> Result<(AnswerList, AlbumId, Wish)> {
+        let album = node.album(album_label)?;
         rights::require_role(node, album, Role::Contributor)?;
 
         let mut senders = all_sent(album);

@@ -137,14 +137,12 @@ impl AlbumOfLink {
             stated,
         };
 
-        let add = AddImage {
-            album: Some(self.album_id().await?.hex()),
-            paths: paths.clone(),
-            ..AddImage::default()
-        };
+        let add = AddImage { paths: paths.clone(), ..AddImage::default() };
+        let album = Some(self.album_id().await?.hex());
         let mut hashes = BTreeMap::new();
         let sent = Some(SentFolders::default());
-        let adding = add.add_noting_hashes(found_by, sent, &self.node, &self.progress_sender, &mut hashes);
+        let adding =
+            add.add_noting_hashes(album, found_by, sent, &self.node, &self.progress_sender, &mut hashes);
         let (report, _) = Box::pin(adding).await?;
 
         Ok(paths.iter().map(|path| outcome_of(&path.display().to_string(), &report, &hashes)).collect())

@@ -23,7 +23,8 @@ pub struct IndexedFaces {
     pub stopped: bool,
 }
 
-pub(crate) async fn run(index: Index, node: &Handle, progress_sender: &ProgressSender) -> Result<IndexReply> {
+pub(crate) async fn run(index: Index, call: Call<'_>) -> Result<IndexReply> {
+    let Call { node, album: label, progress: progress_sender } = call;
     let model = faces::model(node).files();
     if index.remove_model {
         let freed = human::bytes(remove_model(model).await?);
@@ -31,7 +32,7 @@ pub(crate) async fn run(index: Index, node: &Handle, progress_sender: &ProgressS
         return Ok(DoneMessage { done }.into());
     }
 
-    let (id, album) = super::find_album(node, index.album.clone()).await?;
+    let (id, album) = super::find_album(node, label.clone()).await?;
     let mut report = IndexedFaces { album, ..IndexedFaces::default() };
     if index.off {
         faces::turn_off(node, id).await?;
@@ -40,7 +41,7 @@ pub(crate) async fn run(index: Index, node: &Handle, progress_sender: &ProgressS
     if faces::consent(node, id).await? == FaceConsent::Forbidden {
         return Err(FaceConsent::Forbidden.refusal());
     }
-    index.require_agreement(model, |download| FacesQuestion { download })?;
+    index.require_agreement(label, model, |download| FacesQuestion { download })?;
 
     report.downloaded_bytes = index.install(model, progress_sender).await?;
     if model.is_installed() {

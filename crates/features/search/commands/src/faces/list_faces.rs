@@ -28,8 +28,6 @@ const LIMIT_MAX: u64 = 5000;
   calotype faces --person Grandma
   /faces 12 --hide")]
 pub struct Faces {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// List the faces of the group with this number
     #[arg(value_parser = parse_group)]
     pub group: Option<u32>,
@@ -113,7 +111,7 @@ reply_forms! {
 }
 
 impl Typed for Faces {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for Faces {
@@ -124,7 +122,6 @@ impl Command for Faces {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("faces", |page| {
         Ok(Faces {
-            album: page.album()?,
             group: page.get("group")?,
             person: page.get("person")?,
             all: page.get("all")?,
@@ -132,19 +129,21 @@ impl Command for Faces {
             unhide: page.get("unhide")?,
             limit: page.get("limit")?,
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = FacesReply;
 
     fn only_looks(&self) -> bool {
         !self.hide && !self.unhide
     }
 
-    async fn run(mut self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (id, album) = find_album(node, self.album.clone()).await?;
+    async fn run(mut self, call: Call<'_>) -> Result<Self::Reply> {
+        let (id, album) = find_album(call.node, call.album.clone()).await?;
         if let Some(group) = self.group.filter(|_| !self.only_looks()) {
-            let done = match faces::hide(node, id, group, self.hide).await? {
+            let done = match faces::hide(call.node, id, group, self.hide).await? {
                 false => Err(no_such_faces(&group.to_string())),
                 true if self.hide => {
                     reply_done(format!("hid group {group} on this computer; --unhide lists it again"))
@@ -153,10 +152,10 @@ impl Command for Faces {
             };
             return done.map(FacesReply::Done);
         }
-        let model = faces::model(node).files();
+        let model = faces::model(call.node).files();
         let list = FaceList {
             album,
-            state: faces::consent(node, id).await?,
+            state: faces::consent(call.node, id).await?,
             download_bytes: model.missing_bytes(),
             sources: sources_of(model, &runner::Route::default()),
             is_single: self.group.is_some() || self.person.is_some(),
@@ -166,10 +165,10 @@ impl Command for Faces {
             return Ok(list.into());
         }
         if let Some(name) = self.person {
-            self.person = Some(known_name(node, id, name).await?);
+            self.person = Some(known_name(call.node, id, name).await?);
         }
-        let sorted = self.narrow(faces::sort(node, id).await?)?;
-        node.with(move |node| Ok(self.describe(album_here(node, id)?, sorted, list).into())).await?
+        let sorted = self.narrow(faces::sort(call.node, id).await?)?;
+        call.node.with(move |node| Ok(self.describe(album_here(node, id)?, sorted, list).into())).await?
     }
 }
 

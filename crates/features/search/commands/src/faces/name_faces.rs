@@ -23,8 +23,6 @@ use commands_core::prelude::*;
   /nameFaces Grandma 9f86d08188-7a40 --not
   /nameFaces Grandma --suggested")]
 pub struct NameFaces {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The person's name
     #[arg(value_name = "NAME")]
     pub person: String,
@@ -51,7 +49,7 @@ enum Choice {
 }
 
 impl Typed for NameFaces {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for NameFaces {
@@ -62,26 +60,31 @@ impl Command for NameFaces {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("name-faces", |page| {
         Ok(NameFaces {
-            album: page.album()?,
             person: page.get("person")?,
             faces: page.get("faces")?,
             except: page.get("except")?,
             ..NameFaces::default()
         }
+        .in_album(page.album()?)
         .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(mut self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (id, _) = find_album(node, self.album.clone()).await?;
-        node.with(move |node| rights::require_role(node, album_here(node, id)?, Role::Contributor)).await??;
+    async fn run(mut self, call: Call<'_>) -> Result<Self::Reply> {
+        let (id, _) = find_album(call.node, call.album.clone()).await?;
+        call.node
+            .with(move |node| rights::require_role(node, album_here(node, id)?, Role::Contributor))
+            .await??;
         if self.suggested || self.not {
-            self.person = known_name(node, id, self.person).await?;
+            self.person = known_name(call.node, id, self.person).await?;
         }
-        let (sorted, person, name) = (faces::sort(node, id).await?, self.person.clone(), self.person.clone());
+        let (sorted, person, name) =
+            (faces::sort(call.node, id).await?, self.person.clone(), self.person.clone());
         let chosen = blocking(move || self.choose(&sorted)).await?;
-        let said = node
+        let said = call
+            .node
             .read_snapshot(move |node| {
                 album_here(node, id).map(|album| presences(node, album, &person, chosen))
             })
@@ -94,7 +97,7 @@ impl Command for NameFaces {
                 "\0/namePerson and \0/unnamePerson change what was said of an image",
             ));
         }
-        say_of_files(node, Some(id.hex()), &name, said).await
+        say_of_files(call.node, Some(id.hex()), &name, said).await
     }
 }
 

@@ -74,14 +74,13 @@ impl Typed for Arguments {
                 "name a copy, as in \0/keepBest sunset.jpg, or take all that \0/duplicates lists with --all";
             which = which.refuse_if_empty("").map_err(|failure| Failure { hint: hint.into(), ..failure })?;
         }
-        Ok(DoorTask::Ask(KeepBest { album: context.album(), which, keep: self.keep }.into()))
+        Ok(DoorTask::Ask(KeepBest { which, keep: self.keep }.in_album(context.album()).into()))
     }
 }
 
 /// The request that finds the duplicates itself.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct KeepBest {
-    pub album: Option<String>,
     /// Chooses the groups; all if it is empty.
     pub which: ImageChoice,
     /// Names of copies that stay in place of the best.
@@ -91,7 +90,6 @@ pub(crate) struct KeepBest {
 /// The request for groups that a person has looked at. Nothing is compared, so no other image can go.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct KeepCopies {
-    pub album: Option<String>,
     /// Names or whole hashes. The first of each group stays.
     pub groups: Vec<Vec<String>>,
 }
@@ -141,23 +139,25 @@ impl Command for KeepBest {
     selects_by!(which.select);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = KeptBest;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
-        Some(TypedNames::new(&self.album, self.which.names.iter_mut().chain(&mut self.keep)).for_deletion())
+        Some(TypedNames::new(self.which.names.iter_mut().chain(&mut self.keep)).for_deletion())
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album: label, which, keep } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { which, keep } = self;
+        let label = call.album;
         let look_up = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
             rights::require_role(node, album, Role::Contributor)?;
             let keep: Result<Vec<_>> = keep.iter().map(|name| image_named(album, name)).collect();
             Ok::<_, Failure>((album.id(), keep?, GroupChoice::new(node, album, which)?))
         };
-        let (id, keep, choice) = node.read_snapshot(look_up).await??;
-        let found = duplicates::find(node, id, progress_sender).await?;
-        if found.compared.stopped || progress_sender.is_closed() {
+        let (id, keep, choice) = call.node.read_snapshot(look_up).await??;
+        let found = duplicates::find(call.node, id, call.progress).await?;
+        if found.compared.stopped || call.progress.is_closed() {
             return Err(Failure::new(
                 Code::Partial,
                 "stopped, and nothing was removed",
@@ -165,10 +165,11 @@ impl Command for KeepBest {
             ));
         }
         let (compared, all) = (Some(found.compared), found.clone());
-        let undecided = node
+        let undecided = call
+            .node
             .with(move |node| album_here(node, id).map(|album| undecided::pairs(&[album], &all)))
             .await??;
-        let reply = keep_copies(node, id, move |node, album| {
+        let reply = keep_copies(call.node, id, move |node, album| {
             let groups = choice.page(choice.matching(node, album, &found.groups)?);
             let is_chosen = |kept: &ImageView| groups.iter().flatten().any(|view| view.id == kept.id);
             // It might lie beneath a copy, and go with that.
@@ -180,7 +181,7 @@ impl Command for KeepBest {
             let keep: BTreeSet<FactId> = keep.iter().map(|view| view.id).collect();
             Ok(groups.into_iter().filter_map(|copies| Group::keeping(copies, &keep)).collect())
         });
-        with_chosen_links(node, id, KeptBest { compared, undecided, ..reply.await? }).await
+        with_chosen_links(call.node, id, KeptBest { compared, undecided, ..reply.await? }).await
     }
 }
 
@@ -191,16 +192,18 @@ impl Command for KeepCopies {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("keep-best", |page| {
-        Ok(KeepCopies { album: page.album()?, groups: page.get("groups")? }.into())
+        Ok(KeepCopies { groups: page.get("groups")? }.in_album(page.album()?).into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = KeptBest;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album: label, groups } = self;
-        let id = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
-        let reply = keep_copies(node, id, move |_, album| {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { groups } = self;
+        let label = call.album;
+        let id = call.node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
+        let reply = keep_copies(call.node, id, move |_, album| {
             let (mut found, mut seen) = (Vec::new(), BTreeSet::new());
             for names in &groups {
                 let copies: Result<Vec<_>> = names.iter().map(|name| entries_named(album, name)).collect();
@@ -216,7 +219,7 @@ impl Command for KeepCopies {
             }
             Ok(found)
         });
-        with_chosen_links(node, id, reply.await?).await
+        with_chosen_links(call.node, id, reply.await?).await
     }
 }
 

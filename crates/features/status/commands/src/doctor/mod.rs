@@ -69,31 +69,32 @@ impl Command for Doctor {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoctorReport;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let report_step = |doing: &str, steps_done| {
-            let _ = progress_sender.try_send(Progress::new(doing, steps_done, 3, "steps"));
+            let _ = call.progress.try_send(Progress::new(doing, steps_done, 3, "steps"));
         };
-        let handle = node.clone();
+        let handle = call.node.clone();
         let household = platform::tasks::spawn(async move { people::reports(&handle).await });
 
         let central_deadline = Instant::now() + CENTRAL_WAIT;
         let members_deadline = central_deadline + MEMBERS_WAIT;
         report_step("asking the central server", 0);
-        people::wait_for_links(node).await?;
-        let (mut facts, own_node) = node.with(|node| (first_facts(node), OwnNode::read(node))).await?;
+        people::wait_for_links(call.node).await?;
+        let (mut facts, own_node) = call.node.with(|node| (first_facts(node), OwnNode::read(node))).await?;
         // Without an account, it also listens for centrals in the local network. That takes as long as all the rest together,
         // and has a time limit of its own.
         let listening = matches!(facts.account, AccountState::NoAccount)
-            .then(|| platform::tasks::spawn(locate::find_local_centrals(node.clone())));
+            .then(|| platform::tasks::spawn(locate::find_local_centrals(call.node.clone())));
         let CentralFindings { central, copy_addresses, peers, announced } =
-            check_surroundings(node, &own_node, &mut facts, central_deadline).await;
+            check_surroundings(call.node, &own_node, &mut facts, central_deadline).await;
         (facts.central, facts.copy_addresses) = (central, copy_addresses);
 
         report_step("connecting to the members", 1);
         // A route is a member with the addresses of their devices.
-        let find_routes = node.with(move |node| {
+        let find_routes = call.node.with(move |node| {
             for (album, peers) in peers {
                 central::learn_members(node, album, peers);
             }
@@ -107,39 +108,39 @@ impl Command for Doctor {
 
         report_step("looking at the answers", 2);
         if !missing.is_empty() {
-            missing = wait_for_albums(node, &own_node, members_deadline).await?;
-            learn_names(node, &own_node).await?;
+            missing = wait_for_albums(call.node, &own_node, members_deadline).await?;
+            learn_names(call.node, &own_node).await?;
         }
         note_results(&mut routes, &own_node, announced.as_ref(), &failed_tries);
         let (routes_to_missing, routes): (Vec<MemberRoute>, Vec<MemberRoute>) =
             routes.into_iter().partition(|route| route.missing_album.is_some());
         facts.members = routes.into_iter().map(|route| route.member).collect();
         facts.missing_albums =
-            node.with(move |node| missing_by_name(node, &missing, routes_to_missing)).await?;
-        facts.guest_check = check_guests(node, &own_node).await?;
+            call.node.with(move |node| missing_by_name(node, &missing, routes_to_missing)).await?;
+        facts.guest_check = check_guests(call.node, &own_node).await?;
         if let Some(listening) = listening {
             facts.local_centrals = listening.await.ok().flatten();
         }
-        facts.films = check_films(node).await?;
+        facts.films = check_films(call.node).await?;
 
         // While this peer is offline, that is why no member answers.
-        if node.is_offline() {
+        if call.node.is_offline() {
             facts.members.clear();
         }
 
         let mut diagnosis = diagnose(&facts);
-        if node.is_offline() {
+        if call.node.is_offline() {
             add_offline(&mut diagnosis);
         }
-        if let Some(hint) = node.with(|node| central::way_home_hint(node)).await? {
+        if let Some(hint) = call.node.with(|node| central::way_home_hint(node)).await? {
             offer_way_home(&mut diagnosis, hint);
         }
-        Box::pin(node::custody::further::refresh(node)).await;
-        add_jobs(&mut diagnosis, &jobs::statuses(node).await?);
-        diagnosis.passed.extend(node.read_snapshot(versions::checks).await?);
+        Box::pin(node::custody::further::refresh(call.node)).await;
+        add_jobs(&mut diagnosis, &jobs::statuses(call.node).await?);
+        diagnosis.passed.extend(call.node.read_snapshot(versions::checks).await?);
 
-        let whole_home = node.load_whole_home().await?;
-        let (safety, further) = node.read_snapshot(move |node| safety_of(node, whole_home)).await?;
+        let whole_home = call.node.load_whole_home().await?;
+        let (safety, further) = call.node.read_snapshot(move |node| safety_of(node, whole_home)).await?;
         let not_asked = |_| Failure::new(Code::Internal, "the household was not asked", "please report this");
         let household = household.await.map_err(not_asked)?;
         photos::add_findings(&mut diagnosis, &safety, &further, &household);

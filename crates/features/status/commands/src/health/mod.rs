@@ -79,27 +79,28 @@ impl Command for Health {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("health", |_| Ok(Health {}.into())).with_details()];
 
+    type Scope = OfHome;
     type Reply = LibraryHealth;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        Box::pin(node::custody::further::refresh(node)).await;
-        let jobs = jobs::statuses(node).await?;
-        let whole_home = node.load_whole_home().await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        Box::pin(node::custody::further::refresh(call.node)).await;
+        let jobs = jobs::statuses(call.node).await?;
+        let whole_home = call.node.load_whole_home().await?;
         let ((safety, further_copies), cautions) =
-            node.read_snapshot(move |node| (safety_of(node, whole_home), cautions::of(node))).await?;
-        crate::notices::alarms::note_losses(node, safety.risk(RiskKind::Lost).is_some()).await;
+            call.node.read_snapshot(move |node| (safety_of(node, whole_home), cautions::of(node))).await?;
+        crate::notices::alarms::note_losses(call.node, safety.risk(RiskKind::Lost).is_some()).await;
 
-        let missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
+        let missing_albums = call.node.read_snapshot(AbsentAlbum::all).await?;
         let unlisted_files =
-            Some(node::storage::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
-        let access = node.read_snapshot(AccessReport::of).await?;
+            Some(node::storage::unlisted::count_after_loss(call.node).await?).filter(|count| *count > 0);
+        let access = call.node.read_snapshot(AccessReport::of).await?;
         let details = HealthDetails {
             cautions,
             missing_albums,
             further_copies,
             unlisted_files,
             access,
-            rehearsals: node.read_snapshot(last_rehearsals).await?,
+            rehearsals: call.node.read_snapshot(last_rehearsals).await?,
             ..HealthDetails::default()
         };
         Ok(LibraryHealth { safety, jobs, details })
@@ -181,14 +182,15 @@ impl Command for ReportJob {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const PAUSES_BACKGROUND_WORK: bool = false;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         match self.news {
-            JobNews::StillRuns => node.jobs().still_runs(self.job),
-            JobNews::Succeeded => node.jobs().succeeded(self.job),
-            JobNews::Health(health) => node.jobs().report(self.job, *health),
-            JobNews::Ended => node.jobs().end(&self.job),
+            JobNews::StillRuns => call.node.jobs().still_runs(self.job),
+            JobNews::Succeeded => call.node.jobs().succeeded(self.job),
+            JobNews::Health(health) => call.node.jobs().report(self.job, *health),
+            JobNews::Ended => call.node.jobs().end(&self.job),
         }
         reply_done("noted")
     }

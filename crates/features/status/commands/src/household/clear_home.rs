@@ -52,17 +52,18 @@ impl Command for ClearHome {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = HomeContents;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        if node.with(|node| Household::person_of(node.home.path()).is_none()).await? {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        if call.node.with(|node| Household::person_of(node.home.path()).is_none()).await? {
             let message = "this is not the home of somebody who was added to a household";
             return Err(Failure::new(Code::Denied, message, "`calotype household` lists those"));
         }
 
-        let contents = node.read_snapshot(HomeContents::of).await?;
+        let contents = call.node.read_snapshot(HomeContents::of).await?;
         if self.is_confirmed {
-            Box::pin(node::albums::clear_store(node, progress_sender)).await?;
+            Box::pin(node::albums::clear_store(call.node, call.progress)).await?;
         }
         Ok(contents)
     }

@@ -20,10 +20,11 @@ impl Command for TakeOverHome {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = TakenOver;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let files = Box::pin(node::keep::housemates::take_over(node, self.home)).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let files = Box::pin(node::keep::housemates::take_over(call.node, self.home)).await?;
         Ok(TakenOver { files })
     }
 }

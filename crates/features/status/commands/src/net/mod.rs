@@ -99,13 +99,14 @@ impl Command for Net {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = Traffic;
 
     fn only_looks(&self) -> bool {
         !self.reset
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read_traffic = move |node: &mut Node| {
             let now = read_counters(node);
             if self.reset {
@@ -113,7 +114,7 @@ impl Command for Net {
             }
             traffic_since_reset(node, &now)
         };
-        node.with(read_traffic).await
+        call.node.with(read_traffic).await
     }
 }
 

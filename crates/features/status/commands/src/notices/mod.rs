@@ -58,14 +58,13 @@ impl Typed for Arguments {
             Some(NoticesChoice::Test) => {
                 TestNotice { url: topic.map(|topic| Secret(topic.reveal().to_owned())) }.into()
             }
-            what => Notices { album: context.album(), on: what.map(|it| it == NoticesChoice::On) }.into(),
+            what => Notices { on: what.map(|it| it == NoticesChoice::On) }.in_album(context.album()).into(),
         }))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Notices {
-    pub album: Option<String>,
     /// `None` only lists.
     pub on: Option<bool>,
 }
@@ -105,9 +104,10 @@ impl Command for Notices {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("notices", |page| {
         let on: Option<bool> = page.get("on")?;
-        Ok(Notices { album: if on.is_some() { page.album()? } else { None }, on }.into())
+        Ok(Notices { on }.in_album(if on.is_some() { page.album()? } else { None }).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NoticeSwitches;
 
     fn access(&self) -> Access {
@@ -118,11 +118,12 @@ impl Command for Notices {
         self.on.is_none()
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, on } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { on } = self;
+        let album = call.album;
         if let Some(on) = on {
-            let id = node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
-            node.commit(SWITCHES.put(&id, &on)).await?;
+            let id = call.node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
+            call.node.commit(SWITCHES.put(&id, &on)).await?;
         }
         let list = |node: &mut Node| {
             let switch = |album: &Album| NoticeSwitch {
@@ -134,7 +135,7 @@ impl Command for Notices {
             albums.sort_by_key(|it| it.album.to_lowercase());
             NoticeSwitches { albums }
         };
-        node.with(list).await
+        call.node.with(list).await
     }
 }
 
@@ -143,9 +144,10 @@ impl Command for TestNotice {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, _call: Call<'_>) -> Result<Self::Reply> {
         const TEXT: &str = "This is how you are told of new photos";
         let shown = platform::desktop::show_notice(TEXT).await;
         let desktop = match &shown {

@@ -48,6 +48,7 @@ impl Command for Online {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const NEEDS_FIRST_SYNC: bool = false;
 
+    type Scope = OfHome;
     type Reply = OnlineReport;
 
     /// A node that runs for this command alone then gives the files a moment too.
@@ -55,37 +56,37 @@ impl Command for Online {
         true
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        if !node.is_offline() {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        if !call.node.is_offline() {
             return Ok(OnlineReport { was_offline: false, ..OnlineReport::default() });
         }
 
-        let marks = stored_marks(node).await?;
-        let before = node.read_snapshot(move |node| BeforeSync::read(node, &marks)).await?;
-        node.set_offline(false).await?;
+        let marks = stored_marks(call.node).await?;
+        let before = call.node.read_snapshot(move |node| BeforeSync::read(node, &marks)).await?;
+        call.node.set_offline(false).await?;
 
         let deadline = Instant::now() + SYNC_WAIT;
-        let _ = progress_sender.try_send(Progress::new("syncing", 0, 0, "nothing"));
+        let _ = call.progress.try_send(Progress::new("syncing", 0, 0, "nothing"));
         let with_vaults =
-            waiting::exchange_all(node, before.albums(), Until::Time(deadline), progress_sender);
+            waiting::exchange_all(call.node, before.albums(), Until::Time(deadline), call.progress);
         let vaults = Box::pin(with_vaults).await?;
-        wait_for_members(node, deadline).await?;
+        wait_for_members(call.node, deadline).await?;
 
         // A node that runs only for this command would end before it has merged edits or set versions upright. That work is no
         // part of the wait.
         let began = Instant::now();
-        let has_written = Box::pin(finish_sync(node, progress_sender)).await?;
+        let has_written = Box::pin(finish_sync(call.node, call.progress)).await?;
         let deadline = deadline + began.elapsed();
         if has_written {
-            wait_for_members(node, deadline).await?;
+            wait_for_members(call.node, deadline).await?;
         }
 
         for album in before.albums() {
             let time_left = deadline.saturating_duration_since(Instant::now());
-            Box::pin(keeper::catch_up(node, album, time_left, progress_sender)).await?;
+            Box::pin(keeper::catch_up(call.node, album, time_left, call.progress)).await?;
         }
 
-        node.read_snapshot(move |node| before.compare(node, &vaults)).await
+        call.node.read_snapshot(move |node| before.compare(node, &vaults)).await
     }
 }
 

@@ -59,11 +59,7 @@ const FIRST_CONNECT_WAIT: Duration = Duration::from_millis(500);
   calotype status -v
   calotype status --json
   /status")]
-pub struct Status {
-    /// The album of the prompt at which it was typed. `None`: the current one.
-    #[arg(skip)]
-    pub album: Option<String>,
-}
+pub struct Status {}
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct NodeState {
@@ -282,7 +278,7 @@ impl Typed for Status {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        Ok(DoorTask::Ask(Status { album: context.prompt_album() }.into()))
+        Ok(DoorTask::Ask(Status {}.in_album(context.prompt_album()).into()))
     }
 }
 
@@ -292,34 +288,35 @@ impl Command for Status {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfAlbum;
     type Reply = NodeState;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let current = album_of_prompt(node, self.album).await?;
-        let is_connecting = node.with(|node| node.signed_in && node.central.is_connecting());
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let current = album_of_prompt(call.node, call.album).await?;
+        let is_connecting = call.node.with(|node| node.signed_in && node.central.is_connecting());
         if is_connecting.await? {
             // An error is ignored: the state of the central is part of the answer.
-            let _ = central::wait_for_client(node, FIRST_CONNECT_WAIT).await;
+            let _ = central::wait_for_client(call.node, FIRST_CONNECT_WAIT).await;
         }
-        Box::pin(learn_own_devices(node)).await?;
+        Box::pin(learn_own_devices(call.node)).await?;
         let (vaults, (), ()) = tokio::join!(
-            Box::pin(vaults_commands::waiting::first_look(node, current)),
-            Box::pin(node::custody::further::refresh(node)),
-            absent_albums::search_vaults_briefly(node)
+            Box::pin(vaults_commands::waiting::first_look(call.node, current)),
+            Box::pin(node::custody::further::refresh(call.node)),
+            absent_albums::search_vaults_briefly(call.node)
         );
         let vaults = vaults?;
-        let blobs = node.blobs.clone();
+        let blobs = call.node.blobs.clone();
         let (disk_bytes, room) = blocking(move || (blobs.shown_bytes().unwrap_or(0), blobs.room())).await;
-        let inexact = Box::pin(node::verify::self_test::failures(node)).await;
-        let aside_folders = SetAsideFolder::all(node).await;
+        let inexact = Box::pin(node::verify::self_test::failures(call.node)).await;
+        let aside_folders = SetAsideFolder::all(call.node).await;
         let set_aside: u64 = aside_folders.iter().map(|folder| folder.files.len() as u64).sum();
         let set_aside_bytes =
             (set_aside > 0).then(|| aside_folders.iter().map(|folder| folder.bytes).sum::<u64>());
-        let phones = phones_commands::connections::warnings(node).await?;
-        let jobs = jobs::statuses(node).await?;
-        let not_shown = Box::pin(node::overruled::recent(node)).await?;
-        let edit_conflicts = node.read_snapshot(edit_conflicts::EditConflicts::find).await?;
-        let whole_home = node.load_whole_home().await?;
+        let phones = phones_commands::connections::warnings(call.node).await?;
+        let jobs = jobs::statuses(call.node).await?;
+        let not_shown = Box::pin(node::overruled::recent(call.node)).await?;
+        let edit_conflicts = call.node.read_snapshot(edit_conflicts::EditConflicts::find).await?;
+        let whole_home = call.node.load_whole_home().await?;
         let count = move |node: &Snapshot| {
             let mut counts = NodeState::default();
             let mut safety = SafetyCount::default();
@@ -334,9 +331,9 @@ impl Command for Status {
         // Both pass over every entry, so each gets a thread.
         let count_transfers = |node: &Snapshot| Transfers::of(node, node.engine.albums());
         let (transfers, counted) =
-            tokio::join!(node.read_snapshot(count_transfers), node.read_snapshot(count));
+            tokio::join!(call.node.read_snapshot(count_transfers), call.node.read_snapshot(count));
         let Transfers { missing, coming, unsent, has_new_images, unsent_files } = transfers?;
-        let is_unsent_declined = Box::pin(is_declined(node, unsent_files)).await;
+        let is_unsent_declined = Box::pin(is_declined(call.node, unsent_files)).await;
         let (counts, (safety, further_copies), cautions) = counted?;
 
         let read_state = move |node: &mut Node| {
@@ -386,13 +383,13 @@ impl Command for Status {
                 ..counts
             }
         };
-        let state = node.with(read_state).await?;
-        alarms::note_losses(node, !state.lost.is_empty()).await;
+        let state = call.node.with(read_state).await?;
+        alarms::note_losses(call.node, !state.lost.is_empty()).await;
 
-        let successions = node.read_snapshot(albums_commands::albums::succession_notes::of).await?;
-        let missing_albums = AbsentAlbum::read_without_connecting(node).await?;
+        let successions = call.node.read_snapshot(albums_commands::albums::succession_notes::of).await?;
+        let missing_albums = AbsentAlbum::read_without_connecting(call.node).await?;
         let unlisted_files =
-            Some(node::storage::unlisted::count_after_loss(node).await?).filter(|count| *count > 0);
+            Some(node::storage::unlisted::count_after_loss(call.node).await?).filter(|count| *count > 0);
         let mut health = HealthDetails {
             cautions,
             household: Vec::new(),
@@ -400,23 +397,23 @@ impl Command for Status {
             missing_albums,
             further_copies,
             unlisted_files,
-            access: node.read_snapshot(AccessReport::of).await?,
-            rehearsals: node.read_snapshot(last_rehearsals).await?,
+            access: call.node.read_snapshot(AccessReport::of).await?,
+            rehearsals: call.node.read_snapshot(last_rehearsals).await?,
         };
-        Box::pin(health.add_household(node)).await;
+        Box::pin(health.add_household(call.node)).await;
 
-        catch_up_with_purges(node).await?;
+        catch_up_with_purges(call.node).await?;
 
         let read_problems =
             |node: &mut Node| if node.signed_in { node.central.problems() } else { Vec::new() };
         Ok(NodeState {
-            offline: node.is_offline(),
+            offline: call.node.is_offline(),
             health,
-            watching: WatchingState::of(node),
-            waiting_photos: node.read_snapshot(waiting_photos::count_in_all_albums).await?,
-            purged_by_others: node.read_snapshot(purged_by_others).await?,
-            open_purges: node.read_snapshot(OpenPurge::suspicious).await?,
-            central_problems: node.with(read_problems).await?,
+            watching: WatchingState::of(call.node),
+            waiting_photos: call.node.read_snapshot(waiting_photos::count_in_all_albums).await?,
+            purged_by_others: call.node.read_snapshot(purged_by_others).await?,
+            open_purges: call.node.read_snapshot(OpenPurge::suspicious).await?,
+            central_problems: call.node.with(read_problems).await?,
             ..state
         })
     }

@@ -88,7 +88,11 @@ impl PhotoChange {
         let mut admitting = runner.agreed.admitting.clone();
         for request in parts.iter().filter_map(Part::request) {
             if let Some(restore) = request.get::<RestoreImages>().cloned() {
-                on_behalf_of(runner.with_consent(request.clone()), restore.ask_first(runner.node)).await?;
+                on_behalf_of(
+                    runner.with_consent(request.clone()),
+                    restore.ask_first(request.album.clone(), runner.node),
+                )
+                .await?;
 
                 // A later part must not take what an earlier one has restored for a reason to ask.
                 admitting = vec![Consent::All];
@@ -126,7 +130,7 @@ impl PhotoChange {
             return Ok(Reply::new(report));
         };
         if let Some((album, command)) = prepared.first().zip(report.commands.pop()) {
-            runner.carry_out(Undo { album: Some(album.hex()), command: Some(command) }.into()).await?;
+            runner.carry_out(Undo { command: Some(command) }.in_album(Some(album.hex())).into()).await?;
         }
         Err(failure)
     }

@@ -35,12 +35,11 @@ pub struct InAllAlbums {
 impl InAllAlbums {
     /// The request to send in place of `trash` or a change that was typed with `--all-albums`. `None` for any other request.
     pub fn instead_of(request: &Request) -> Result<Option<Request>> {
-        if let Some(trash) = request.get::<Trash>().filter(|trash| trash.album.as_deref() == Some(ALL_ALBUMS))
-        {
+        if let Some(trash) = request.get::<Trash>().filter(|_| request.album.as_deref() == Some(ALL_ALBUMS)) {
             let (offset, limit) = (trash.offset, trash.limit.unwrap_or(usize::MAX));
             return Ok(Some(WholeTrash { offset, limit, ..WholeTrash::default() }.into()));
         }
-        if request.album() != Some(ALL_ALBUMS) {
+        if request.changed_album() != Some(ALL_ALBUMS) {
             return Ok(None);
         }
         let Some(ForPhotos { command, fields, which }) = request.for_photos() else { return Ok(None) };
@@ -177,17 +176,18 @@ impl Command for InAllAlbums {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::AsInnerRequest;
 
+    type Scope = OfHome;
     type Reply = ChangedPhotos;
 
     fn changes(&self) -> bool {
         true
     }
 
-    fn selection(&mut self) -> Option<(Option<&str>, &mut SelectFlags)> {
-        Some((Some(ALL_ALBUMS), &mut self.which.select))
+    fn selection(&mut self) -> Option<&mut SelectFlags> {
+        Some(&mut self.which.select)
     }
 
-    async fn run(self, _node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, _call: Call<'_>) -> Result<Self::Reply> {
         let message = "a change in all albums has to be carried out by `run_with`";
         Err(Failure::new(Code::Internal, message, "please report this"))
     }

@@ -89,9 +89,10 @@ impl Command for HomeAlbums {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = AlbumCards;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read = |node: &Snapshot| {
             let account = node.account.as_ref().filter(|it| it.confirmed).map(|it| it.name.clone());
             let (here, mut elsewhere): (Vec<_>, Vec<_>) =
@@ -110,7 +111,7 @@ impl Command for HomeAlbums {
                 names: NamesToShow::in_home(node),
             }
         };
-        node.read_snapshot(read).await
+        call.node.read_snapshot(read).await
     }
 }
 

@@ -242,13 +242,14 @@ impl Command for Months {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const ONLY_LOOKS: bool = true;
 
+    type Scope = OfHome;
     type Reply = MonthCounts;
 
     fn access(&self) -> Access {
         self.view.access(self.album.as_deref())
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let Self { album, view } = self;
         let count = move |shelf: &Shelf<'_>| {
             let (tops, is_of_this_day) = (view.select(shelf)?, earlier_years(view.today()?));
@@ -261,7 +262,7 @@ impl Command for Months {
                 on_this_day: shelf.tops().iter().filter(is_remembered).count() as u64,
             })
         };
-        Meant::by(node, album).await?.read(node, count).await
+        Meant::by(call.node, album).await?.read(call.node, count).await
     }
 }
 

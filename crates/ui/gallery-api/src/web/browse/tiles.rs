@@ -134,21 +134,22 @@ impl Command for Tiles {
         .with_details(),
     ];
 
+    type Scope = OfHome;
     type Reply = TilePage;
 
     fn access(&self) -> Access {
         self.view.access(self.album.as_deref())
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let meant = Meant::by(node, self.album.clone()).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let meant = Meant::by(call.node, self.album.clone()).await?;
         let read = move |shelf: &Shelf<'_>| {
             let mut page = self.read(shelf)?;
             page.favourites = self.favourites_in(shelf, &page);
             Ok((page, timeline::film_lengths(shelf.node)))
         };
-        let (mut page, lengths) = meant.read(node, read).await?;
-        let blobs = node.blobs.clone();
+        let (mut page, lengths) = meant.read(call.node, read).await?;
+        let blobs = call.node.blobs.clone();
         let add_lengths = move || {
             let deadline = Instant::now() + FILM_READING_TIME;
             for tile in page.tiles.iter_mut().filter(|tile| tile.kind == TileKind::Film) {

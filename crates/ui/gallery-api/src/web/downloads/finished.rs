@@ -40,12 +40,13 @@ impl Command for ListFinished {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = FinishedList;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let ListFinished { originals, wishes, among_all } = self;
-        let label = originals.album.clone();
-        let mut stored = originals.run(node, progress_sender).await?;
+        let label = call.album.clone();
+        let mut stored = originals.run(call.clone()).await?;
 
         let sizes: BTreeMap<BlobHash, u64> = stored
             .files
@@ -61,13 +62,14 @@ impl Command for ListFinished {
         };
 
         let (mut finishings, mut words) = (BTreeMap::new(), BTreeMap::new());
-        for (image, finishing) in node.read_snapshot(list).await?? {
+        for (image, finishing) in call.node.read_snapshot(list).await?? {
             let with_name =
                 |why: Failure| Failure { message: format!("{}: {}", image.shown_name, why.message), ..why };
 
             if let Some(mut finishing) = finishing.map_err(with_name)? {
-                let prepared = finishing.prepare(node, image.hash, &image.shown_name, progress_sender).await;
-                transfers::end_use(node, vec![image.hash]);
+                let prepared =
+                    finishing.prepare(call.node, image.hash, &image.shown_name, call.progress).await;
+                transfers::end_use(call.node, vec![image.hash]);
                 if prepared.is_err() {
                     stored.missing.push(image.shown_name);
                     continue;

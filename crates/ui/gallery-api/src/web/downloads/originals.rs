@@ -15,7 +15,6 @@ use commands_core::selection::page_image::PageImage;
 /// Asks for the original files of some images.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Originals {
-    pub album: Option<String>,
     pub images: Vec<PageImage>,
     /// Whether what lies beneath them in their stacks is wanted too.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -46,11 +45,12 @@ impl Command for Originals {
     const ACCESS: Access = Access::Guest;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
+    type Scope = OfAlbum;
     type Reply = OriginalFiles;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let list_files = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(call.album.as_deref())?;
             let (mut views, mut missing) =
                 entries_with_hashes(self.images, |hash| album.images_of_blob(hash));
             if self.stacks {
@@ -78,7 +78,7 @@ impl Command for Originals {
             let files = files.collect();
             Ok(OriginalFiles { album: album.name().to_owned(), files, missing })
         };
-        let (mut originals, blobs) = (node.read_snapshot(list_files).await??, node.blobs.clone());
+        let (mut originals, blobs) = (call.node.read_snapshot(list_files).await??, call.node.blobs.clone());
         // A download states its length, and an entry that was typed by hand may have a wrong size.
         let mend_sizes = move || {
             for file in &mut originals.files {

@@ -25,7 +25,6 @@ const HITS_MAX: usize = 10_000;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct FindHits {
-    pub album: Option<String>,
     /// `None`: all that the view has.
     pub wanted: Option<WantedPhotos>,
     /// Whether weaker matches count too.
@@ -108,40 +107,41 @@ impl Command for FindHits {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("find", |page| {
         Ok(FindHits {
-            album: page.album()?,
             wanted: page.get("wanted")?,
             more: page.get("more")?,
             view: page.get("view")?,
             order: page.get("order")?,
         }
+        .in_album(page.album()?)
         .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = HitList;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let meant = Meant::by(node, self.album.clone()).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let meant = Meant::by(call.node, call.album.clone()).await?;
         let found = match self.wanted.clone() {
             None => None,
             Some(WantedPhotos::Words(text)) => {
                 let query = Query { text, more: self.more, ..Query::default() };
-                Some(ranked(node, ranking::search(node, &meant, &query, progress_sender).await?))
+                Some(ranked(call.node, ranking::search(call.node, &meant, &query, call.progress).await?))
             }
             Some(WantedPhotos::Similar(hash)) => {
-                Some(similar(node, &meant, file_of(&hash)?, self.more, progress_sender).await?)
+                Some(similar(call.node, &meant, file_of(&hash)?, self.more, call.progress).await?)
             }
             Some(WantedPhotos::Place(name)) => {
-                let (atlas, _) = full_atlas(node, &meant, progress_sender).await?;
+                let (atlas, _) = full_atlas(call.node, &meant, call.progress).await?;
                 Some(blocking(move || at_place(&atlas, name)).await?)
             }
             Some(WantedPhotos::Cluster { hash, level }) => {
-                let (atlas, _) = full_atlas(node, &meant, progress_sender).await?;
+                let (atlas, _) = full_atlas(call.node, &meant, call.progress).await?;
                 Some(blocking(move || under_mark(&atlas, file_of(&hash)?, level)).await?)
             }
         };
 
-        meant.read(node, move |shelf| self.list(shelf, found)).await
+        meant.read(call.node, move |shelf| self.list(shelf, found)).await
     }
 }
 

@@ -25,7 +25,6 @@ const TOWNS_LEVEL_MIN: u8 = 4;
 /// Asks for the places of an album. Positions that were not read yet are read first.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct MapPlaces {
-    pub album: Option<String>,
     pub limit: Option<usize>,
 }
 
@@ -52,7 +51,6 @@ pub struct MapPlace {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct MapWindow {
-    pub album: Option<String>,
     pub level: u8,
     pub window: MapBox,
 }
@@ -164,14 +162,15 @@ impl Command for MapPlaces {
     const ONLY_LOOKS: bool = true;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("map-places", |page| {
-        Ok(MapPlaces { album: page.album()?, limit: page.limit(100)? }.into())
+        Ok(MapPlaces { limit: page.limit(100)? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = PlaceOverview;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let meant = Meant::by(node, self.album).await?;
-        let (atlas, unread) = full_atlas(node, &meant, progress_sender).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let meant = Meant::by(call.node, call.album).await?;
+        let (atlas, unread) = full_atlas(call.node, &meant, call.progress).await?;
         let read = move || {
             let (_, points) = photo_points(&atlas);
             (atlas.places(), points.len() as u64, MapBox::around(&points))
@@ -179,7 +178,7 @@ impl Command for MapPlaces {
         let (mut counts, placed, bounds) = blocking(read).await;
         let total = counts.len() as u64;
         counts.truncate(self.limit.unwrap_or(usize::MAX));
-        let covers = covers(node, &meant, counts.iter().map(|it| it.photo).collect()).await?;
+        let covers = covers(call.node, &meant, counts.iter().map(|it| it.photo).collect()).await?;
         let places = counts.into_iter().zip(covers).map(|(it, cover)| MapPlace {
             town: it.place.town,
             country: it.place.country,
@@ -197,15 +196,19 @@ impl Command for MapWindow {
     const ONLY_LOOKS: bool = true;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("map-window", |page| {
-        Ok(MapWindow { album: page.album()?, level: page.get("level")?, window: page.get("window")? }.into())
+        Ok(MapWindow { level: page.get("level")?, window: page.get("window")? }
+            .in_album(page.album()?)
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = MapMarks;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album, level, window } = self;
-        let meant = Meant::by(node, album).await?;
-        let atlas = places::atlas(node, meant.scope.clone()).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { level, window } = self;
+        let album = call.album;
+        let meant = Meant::by(call.node, album).await?;
+        let atlas = places::atlas(call.node, meant.scope.clone()).await?;
         let read = move || {
             let (files, points) = photo_points(&atlas);
             let in_sight = clusters(&points, level).into_iter().filter(|it| window.contains(it.at));
@@ -219,7 +222,7 @@ impl Command for MapWindow {
             (marks, newest, towns(&atlas, level, window))
         };
         let (marks, newest, towns) = blocking(read).await;
-        let marks = marks.into_iter().zip(covers(node, &meant, newest).await?);
+        let marks = marks.into_iter().zip(covers(call.node, &meant, newest).await?);
         let clusters = marks.map(|((Point { x, y }, count, mut places), cover)| {
             let (title, names) = (title_of(&places), PlaceNames::of(&places));
             let town = places.pop().filter(|_| places.is_empty()).map(|place| place.town);

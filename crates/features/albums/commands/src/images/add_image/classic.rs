@@ -29,7 +29,6 @@ const LINKED_TURN: Duration = Duration::from_millis(
 /// An entry without a file, as `/addImage NAME HASH SIZE` adds it. Another member may bring the bytes later.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddClassic {
-    pub album: Option<String>,
     pub name: String,
     pub hash: String,
     pub size: u64,
@@ -40,8 +39,6 @@ pub struct AddClassic {
 /// [`AddClassics::split_reply`] separates them.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddClassics {
-    /// The album for all entries; what an entry itself says is not read.
-    pub album: Option<String>,
     pub entries: Vec<AddClassic>,
 }
 
@@ -55,12 +52,7 @@ fn parse_classic(words: &[impl AsRef<OsStr>]) -> Option<AddClassic> {
     {
         return None;
     }
-    Some(AddClassic {
-        album: None,
-        name: name.to_owned(),
-        hash: hash.to_ascii_lowercase(),
-        size: size.parse().ok()?,
-    })
+    Some(AddClassic { name: name.to_owned(), hash: hash.to_ascii_lowercase(), size: size.parse().ok()? })
 }
 
 /// Reads `NAME WORD SIZE`, where any word stands for the hash. The same word gives the same hash on all peers. Returns `None` if
@@ -92,7 +84,7 @@ pub(super) fn with_any_word(
     }
 
     let derived = BlobHash(blake3::derive_key("calotype 1 word for a hash", hash.as_bytes())).hex();
-    AddClassic::of_words(&[&*name, &derived, &size], context.album())
+    AddClassic::of_words(&[&*name, &derived, &size])
 }
 
 /// If this computer has the file of such an entry, the members get it from here.
@@ -145,9 +137,9 @@ fn wrong_hash(typed: &str) -> Failure {
 
 impl AddClassic {
     /// `None` if the words after the command are not of this form.
-    pub fn of_words(words: &[impl AsRef<OsStr>], album: Option<String>) -> Result<Option<AddClassic>> {
+    pub fn of_words(words: &[impl AsRef<OsStr>]) -> Result<Option<AddClassic>> {
         let Some(classic) = parse_classic(words) else { return Ok(None) };
-        Ok(Some(AddClassic { album, name: check::image_name(&classic.name)?, ..classic }))
+        Ok(Some(AddClassic { name: check::image_name(&classic.name)?, ..classic }))
     }
 
     /// Checks the entry, and makes an image of it. Returns it with its name, which stands here for the path of a file.
@@ -181,14 +173,15 @@ impl Command for AddClassic {
     needs_one_album!(Edits);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = AddedImages;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // A wrong entry is named before a missing album or right.
         self.checked_image()?;
 
-        let group = AddClassics { album: self.album.clone(), entries: vec![self] };
-        match group.run(node, progress_sender).await {
+        let group = AddClassics { entries: vec![self] }.in_album(call.album);
+        match group.run(call.node, call.progress).await {
             Ok(report) => Ok(report.into_reply_for_entry()),
             Err(failure) => Err(Failure { reply: None, ..failure }),
         }
@@ -211,22 +204,23 @@ impl Command for AddClassics {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = AddedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let id = require_right_to_add(node, self.album).await?;
-        let admitted = Arc::new(Box::pin(admit_entries(node, id, &self.entries)).await?);
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let id = require_right_to_add(call.node, call.album).await?;
+        let admitted = Arc::new(Box::pin(admit_entries(call.node, id, &self.entries)).await?);
 
         let mut edits = Edits { entries: self.entries.into_iter(), ..Edits::default() };
         while edits.entries.len() > 0 && edits.failure.is_none() {
             let (began, is_linked) =
-                (tokio::time::Instant::now(), node.with(|node| node.engine.linked().count() > 0).await?);
+                (tokio::time::Instant::now(), call.node.with(|node| node.engine.linked().count() > 0).await?);
             let admitted = Arc::clone(&admitted);
             let turn = move |node: &mut Node| {
                 edits.start_some(|image| start_adding(node, id, image, &admitted));
                 edits
             };
-            edits = node.with(turn).await?;
+            edits = call.node.with(turn).await?;
             if is_linked && edits.entries.len() > 0 {
                 tokio::time::sleep_until(began + LINKED_TURN).await;
             }
@@ -244,7 +238,7 @@ impl Command for AddClassics {
             let album = album.name().to_owned();
             Ok::<_, Failure>(AddedImages { album, added, already, seen_by, ..AddedImages::default() })
         };
-        let reply = node.with(read_entries).await??;
+        let reply = call.node.with(read_entries).await??;
         match failure {
             None => Ok(reply),
             Some(failure) => Err(failure.with_reply(reply)),
@@ -318,7 +312,7 @@ mod tests {
 
     #[tokio::test]
     async fn no_entry_is_started_or_acknowledged_after_one_that_the_disk_has_refused() {
-        let entry = AddClassic { album: None, name: "a.jpg".into(), hash: "ab".repeat(32), size: 1 };
+        let entry = AddClassic { name: "a.jpg".into(), hash: "ab".repeat(32), size: 1 };
         let mut edits = Edits { entries: vec![entry; 2 * ENTRIES_PER_TURN].into_iter(), ..Edits::default() };
         let mut count = 0;
         let mut start = |_| {

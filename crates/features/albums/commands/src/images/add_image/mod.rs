@@ -119,15 +119,15 @@ impl Typed for Arguments {
             }
             let name = self.name.map(|name| check::image_name(&name)).transpose()?;
             let strip_gps = self.strip_gps || context.settings.strip_gps.value;
-            let add = AddVersion { album: context.album(), paths, photo, name, strip_gps, show: self.show };
+            let add = AddVersion { paths, photo, name, strip_gps, show: self.show }.in_album(context.album());
             return Ok(DoorTask::Ask(add.into()));
         }
 
         // An entry without a file has nothing to look at, so with --dry-run all words are paths.
         if !self.dry_run
-            && let Some(classic) = AddClassic::of_words(&self.paths, context.album())?
+            && let Some(classic) = AddClassic::of_words(&self.paths)?
         {
-            return Ok(DoorTask::Ask(classic.into()));
+            return Ok(DoorTask::Ask(classic.in_album(context.album()).into()));
         }
 
         // `Summer trip 2024` has the form NAME WORD SIZE too, but a folder of that name goes first.
@@ -135,7 +135,7 @@ impl Typed for Arguments {
         if !self.dry_run
             && let Some(classic) = classic::with_any_word(&self.paths, context)?
         {
-            return Ok(DoorTask::Ask(classic.into()));
+            return Ok(DoorTask::Ask(classic.in_album(context.album()).into()));
         }
 
         paths::refuse_stray_word(&self.paths, context)?;
@@ -145,7 +145,6 @@ impl Typed for Arguments {
             return Err(Failure::new(Code::Usage, "--as fits one file only", hint));
         }
         let add = AddImage {
-            album: context.album(),
             paths,
             name: self.name.map(|name| check::image_name(&name)).transpose()?,
             strip_gps: self.strip_gps || context.settings.strip_gps.value,
@@ -154,7 +153,8 @@ impl Typed for Arguments {
             exclude: paths::resolve_patterns(&self.exclude, context),
             dry_run: self.dry_run,
             found_by: None,
-        };
+        }
+        .in_album(context.album());
         Ok(DoorTask::Ask(add.into()))
     }
 }
@@ -162,7 +162,6 @@ impl Typed for Arguments {
 /// Files and folders, already expanded from `~` and patterns.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct AddImage {
-    pub album: Option<String>,
     #[serde(with = "paths::any_encoding")]
     pub paths: Vec<PathBuf>,
     pub name: Option<String>,
@@ -191,6 +190,7 @@ impl Command for AddImage {
     const IS_AWAITED_AFTER_STOP: bool = true;
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = AddReply;
 
     fn access(&self) -> Access {
@@ -202,17 +202,17 @@ impl Command for AddImage {
         self.dry_run
     }
 
-    fn one_album(&self) -> Option<OneAlbum> {
-        (!self.as_albums).then(|| OneAlbum { label: self.album.clone(), usage: AlbumUse::Edits })
+    fn album_use(&self) -> Option<AlbumUse> {
+        (!self.as_albums).then_some(AlbumUse::Edits)
     }
 
     fn typed_file(&self) -> Option<TypedFile> {
-        TypedFile::entry(&self.album, self.name.as_ref())
+        TypedFile::entry(self.name.as_ref())
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if self.as_albums {
-            return Box::pin(add_as_albums(self, node, progress_sender)).await.map(AddReply::Albums);
+            return Box::pin(add_as_albums(self, call.node, call.progress)).await.map(AddReply::Albums);
         }
 
         let has_name = self.name.is_some();
@@ -220,7 +220,8 @@ impl Command for AddImage {
         let typed_by = if is_each_meant { FoundBy::UserByName } else { FoundBy::User };
         let found_by = self.found_by.clone().unwrap_or(typed_by);
 
-        let (report, command) = self.add_files(found_by, node, progress_sender).await?;
+        let (report, command) =
+            self.add_files(call.album.clone(), found_by, call.node, call.progress).await?;
         if report.would_add.is_some() {
             return report.into_result().map(AddReply::Images);
         }
@@ -228,7 +229,7 @@ impl Command for AddImage {
         // Without `--as`, a file that counts as added is new to the album.
         let may_be_known = has_name || report.added.is_empty();
         let added_again = match command {
-            Some(command) if may_be_known => again::name_if_added_again(node, &report, command).await?,
+            Some(command) if may_be_known => again::name_if_added_again(call.node, &report, command).await?,
             _ => None,
         };
 
@@ -239,11 +240,20 @@ impl Command for AddImage {
 impl AddImage {
     pub async fn add_files(
         self,
+        album_label: Option<String>,
         found_by: FoundBy,
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<(AddedImages, Option<CommandId>)> {
-        Box::pin(self.add_noting_hashes(found_by, None, node, progress_sender, &mut BTreeMap::new())).await
+        Box::pin(self.add_noting_hashes(
+            album_label,
+            found_by,
+            None,
+            node,
+            progress_sender,
+            &mut BTreeMap::new(),
+        ))
+        .await
     }
 
     /// Whether a folder could be read, and has no photo or video at all.
@@ -260,6 +270,7 @@ impl AddImage {
     /// As [`AddImage::add_files`], and notes by path the hash that each file has in the album. `sent` is given for the files of a browser.
     pub async fn add_noting_hashes(
         self,
+        album_label: Option<String>,
         found_by: FoundBy,
         sent: Option<SentFolders>,
         node: &Handle,
@@ -267,13 +278,13 @@ impl AddImage {
         hashes: &mut BTreeMap<String, String>,
     ) -> Result<(AddedImages, Option<CommandId>)> {
         let name = self.name.as_deref().map(check_image_name).transpose()?;
-        let label = self.album.clone();
+        let label = album_label.clone();
         let awaited = move |node: &mut Node| {
             node.album(label.as_deref()).ok().filter(|it| will_contribute(node, it)).map(Album::id)
         };
         let id = match node.with(awaited).await? {
             Some(id) => id,
-            None => require_right_to_add(node, self.album).await?,
+            None => require_right_to_add(node, album_label).await?,
         };
         let unwanted = removed::unwanted_files(node, id, &found_by, &self.paths).await?;
         let admitting =

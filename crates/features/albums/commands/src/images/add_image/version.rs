@@ -30,7 +30,6 @@ const RECIPE: &str = "algorithm:another-program";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddVersion {
-    pub album: Option<String>,
     /// Exactly one file.
     #[serde(with = "paths::any_encoding")]
     pub paths: Vec<PathBuf>,
@@ -47,36 +46,37 @@ impl Command for AddVersion {
     const NAME: &str = "add-version";
     const ACCESS: Access = Access::Terminal;
     // Nobody knows what the other program has kept of a crop or a box, so the file may show anything.
-    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, node| {
+    const REVEALS: Reveals<Self> = Reveals::CutParts(|request, label, node| {
         if !request.show {
             return Ok(Vec::new());
         }
-        let album = node.album(request.album.as_deref())?;
+        let album = node.album(label)?;
         let photo = photo_named(node, album, &request.photo)?.image.hash;
         Ok(Vec::from_iter(Edits::of(album).uncovered_by(&stacks::current(node, album), photo, None)))
     });
     completes_names_in!(photo);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = AddedImages;
 
     fn typed_file(&self) -> Option<TypedFile> {
-        TypedFile::entry(&self.album, self.name.as_ref())
+        TypedFile::entry(self.name.as_ref())
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let id = require_right_to_add(node, self.album.clone()).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let id = require_right_to_add(call.node, call.album.clone()).await?;
         let typed = self.photo.clone();
         let find_photo = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             Ok::<_, Failure>((album.clone(), photo_named(node, album, &typed)?))
         };
-        let (before, photo) = node.read_snapshot(find_photo).await??;
+        let (before, photo) = call.node.read_snapshot(find_photo).await??;
 
         let name = self.name.as_deref().map(check_image_name).transpose()?;
         let has_name = name.is_some();
-        let import = Import::new(node, id, name, self.strip_gps).await;
-        let home = node.with(|node| node.home.path().to_owned()).await?;
+        let import = Import::new(call.node, id, name, self.strip_gps).await;
+        let home = call.node.with(|node| node.home.path().to_owned()).await?;
         let (mut sources, mut report) =
             blocking(move || Sources::find(self.paths, Default::default(), None, &home)).await?;
         if sources.file_count() > 1 {
@@ -84,9 +84,9 @@ impl Command for AddVersion {
         }
 
         let (mut outcomes, _words) =
-            Box::pin(sources.import(import, &mut report, node, progress_sender)).await;
+            Box::pin(sources.import(import, &mut report, call.node, call.progress)).await;
         let admitting = Admitting { album: id, found_by: &FoundBy::User, is_sent: false, is_dry_run: false };
-        let admitted = Box::pin(admitting.after_import(node, &sources, &mut outcomes)).await?;
+        let admitted = Box::pin(admitting.after_import(call.node, &sources, &mut outcomes)).await?;
 
         let (mut versions, mut known) = (Vec::new(), Vec::new());
         match outcomes.pop() {
@@ -96,7 +96,7 @@ impl Command for AddVersion {
                 if !has_name {
                     new.image.name = free_name(&before, &new.image.name)?;
                 }
-                versions.push((new.path, as_version(node, new.image, &photo.image).await?));
+                versions.push((new.path, as_version(call.node, new.image, &photo.image).await?));
             }
             Some(Ok(ImportedFile::Known(file))) => {
                 refuse_other_use(&before, &file.hash, &photo)?;
@@ -112,7 +112,7 @@ impl Command for AddVersion {
             return report.into_result();
         }
         let (outcome, command) =
-            write(node, id, photo.image.hash, versions, known, self.show, admitted).await?;
+            write(call.node, id, photo.image.hash, versions, known, self.show, admitted).await?;
 
         report.already.extend(outcome.known.into_iter().map(Into::into));
         report.command = command.map(|command| command.hex());
@@ -122,7 +122,7 @@ impl Command for AddVersion {
             report.shown_for = self.show.then_some(photo.name);
             Ok(report)
         };
-        node.read_snapshot(read_entries).await?
+        call.node.read_snapshot(read_entries).await?
     }
 }
 

@@ -68,43 +68,44 @@ impl Command for ExportTree {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
+    type Scope = OfHome;
     type Reply = TreeReport;
 
     fn typed_file(&self) -> Option<TypedFile> {
         self.part.is_none().then(|| TypedFile::Path(self.dir.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let written_above = self.part.as_ref().map(|part| part.written_above.clone()).unwrap_or_default();
         let mut report = TreeReport { dir: self.dir.display().to_string(), ..TreeReport::default() };
 
         // After damage to the database, the albums may list fewer photos than this computer has.
-        let unlisted_count = node::storage::unlisted::count_after_loss(node).await?;
+        let unlisted_count = node::storage::unlisted::count_after_loss(call.node).await?;
 
         if !self.part.as_ref().is_some_and(|part| part.only_changes) {
             // A node that has started for this command has not heard yet which albums it lacks.
-            refresh_album_list(node).await?;
-            absent_albums::search_vaults_briefly(node).await;
+            refresh_album_list(call.node).await?;
+            absent_albums::search_vaults_briefly(call.node).await;
         }
 
-        let (has_albums, not_entered) = node.read_snapshot(survey).await?;
+        let (has_albums, not_entered) = call.node.read_snapshot(survey).await?;
         report.not_entered = not_entered;
-        report.missing_albums = node.read_snapshot(AbsentAlbum::all).await?;
+        report.missing_albums = call.node.read_snapshot(AbsentAlbum::all).await?;
 
         if let Some(part) = &self.part {
-            if !part.has_work(node, &self.dir).await? {
+            if !part.has_work(call.node, &self.dir).await? {
                 return report.into_reply(false, unlisted_count);
             }
-        } else if !has_albums && covering::people_of(node).await?.is_empty() {
+        } else if !has_albums && covering::people_of(call.node).await?.is_empty() {
             let hint = "\0/list shows your albums, and \0/enterAlbum NAME fetches one";
             return Err(Failure::new(Code::NotFound, "this computer has no album to export", hint));
         }
 
         report.albums =
-            write_tree(node, self.dir.clone(), Starter::Person, &written_above, progress_sender).await?;
+            write_tree(call.node, self.dir.clone(), Starter::Person, &written_above, call.progress).await?;
 
-        Box::pin(report.write_people(node, &self.dir, false, progress_sender)).await?;
-        report.into_reply(progress_sender.is_closed(), unlisted_count)
+        Box::pin(report.write_people(call.node, &self.dir, false, call.progress)).await?;
+        report.into_reply(call.progress.is_closed(), unlisted_count)
     }
 }
 

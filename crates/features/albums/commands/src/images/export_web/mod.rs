@@ -30,7 +30,6 @@ use commands_core::selection::select::SelectFlags;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct ExportWeb {
-    pub album: Option<String>,
     pub dir: PathBuf,
     pub select: SelectFlags,
 }
@@ -60,19 +59,25 @@ impl Command for ExportWeb {
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
+    type Scope = OfAlbum;
     type Reply = ExportReport;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        Box::pin(export(self, node, progress_sender)).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        Box::pin(export(self, call.album, call.node, call.progress)).await
     }
 }
 
-async fn export(request: ExportWeb, node: &Handle, progress_sender: &ProgressSender) -> Result<ExportReport> {
-    let ExportWeb { album, dir, select } = request;
+async fn export(
+    request: ExportWeb,
+    album: Option<String>,
+    node: &Handle,
+    progress_sender: &ProgressSender,
+) -> Result<ExportReport> {
+    let ExportWeb { dir, select } = request;
     let read_album = move |node: &Snapshot| {
         let album = node.album(album.as_deref())?;
         let mut views = select.find(node, album)?.views;

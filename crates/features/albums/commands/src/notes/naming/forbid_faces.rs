@@ -17,15 +17,13 @@ use commands_core::prelude::*;
   calotype forbid-faces --off
   /forbidFaces")]
 pub struct ForbidFaces {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Allow grouping by face again
     #[arg(long)]
     pub off: bool,
 }
 
 impl Typed for ForbidFaces {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for ForbidFaces {
@@ -35,13 +33,14 @@ impl Command for ForbidFaces {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("forbid-faces", |page| {
-        Ok(ForbidFaces { album: page.album()?, off: page.get("off")? }.into())
+        Ok(ForbidFaces { off: page.get("off")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let reply = write_notes(node, self.album, Field::Faces, move |node, album, plan| {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let reply = write_notes(call.node, call.album, Field::Faces, move |node, album, plan| {
             rights::require_role(node, album, Role::Owner)?;
 
             let notes = vec![Note::of_album(Field::Faces, (!self.off).then(|| NO.to_owned()), clock_ms())];
@@ -53,7 +52,7 @@ impl Command for ForbidFaces {
             Ok(())
         })
         .await?;
-        search_index::faces::tidy(node).await;
+        search_index::faces::tidy(call.node).await;
         Ok(reply)
     }
 }

@@ -20,8 +20,6 @@ use commands_core::selection::person::person_named;
   calotype forget-person \"Aunt May\"
   /forgetPerson Postman")]
 pub struct ForgetPerson {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The name of the person
     #[arg(value_name = "PERSON")]
     pub person: String,
@@ -29,7 +27,7 @@ pub struct ForgetPerson {
 
 impl Typed for ForgetPerson {
     arguments_are!([One(Person)].deleting());
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for ForgetPerson {
@@ -39,13 +37,14 @@ impl Command for ForgetPerson {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("forget-person", |page| {
-        Ok(ForgetPerson { album: page.album()?, person: page.get("person")? }.into())
+        Ok(ForgetPerson { person: page.get("person")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        write_notes(node, self.album, Field::Listed, move |_, album, plan| {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        write_notes(call.node, call.album, Field::Listed, move |_, album, plan| {
             plan.add(album, person_named(album, &self.person)?.forget(album, clock_ms()));
             Ok(())
         })

@@ -17,8 +17,6 @@ use commands_core::selection::person::person_named;
   calotype hide-person Postman --off
   /hidePerson Postman")]
 pub struct HidePerson {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The name of the person
     #[arg(value_name = "PERSON")]
     pub person: String,
@@ -29,7 +27,7 @@ pub struct HidePerson {
 
 impl Typed for HidePerson {
     arguments_are!([One(Person)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for HidePerson {
@@ -39,13 +37,14 @@ impl Command for HidePerson {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("hide-person", |page| {
-        Ok(HidePerson { album: page.album()?, person: page.get("person")?, off: page.get("off")? }.into())
+        Ok(HidePerson { person: page.get("person")?, off: page.get("off")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        write_notes(node, self.album, Field::Listed, move |_, album, plan| {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        write_notes(call.node, call.album, Field::Listed, move |_, album, plan| {
             let person = person_named(album, &self.person)?;
             plan.add(album, person.hide(!self.off, clock_ms()));
             plan.repeat_if_empty(album, person);

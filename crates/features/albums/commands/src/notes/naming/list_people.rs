@@ -24,8 +24,6 @@ const MERGED_MAX: usize = 20;
   calotype people sunset.jpg --json
   /people")]
 pub struct People {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Only the people in this image
     #[arg(value_name = "IMAGE")]
     pub image: Option<String>,
@@ -80,28 +78,29 @@ impl Command for People {
 
     const FROM_PAGE: &[PageRule] = &[
         PageRule::anywhere("people", |page| {
-            Ok(People { album: page.album()?, image: None, hidden: page.get("hidden")? }.into())
+            Ok(People { image: None, hidden: page.get("hidden")? }.in_album(page.album()?).into())
         }),
         PageRule::anywhere("people-in", |page| {
-            Ok(People { album: page.album()?, image: Some(page.one_image()?), hidden: false }.into())
+            Ok(People { image: Some(page.one_image()?), hidden: false }.in_album(page.album()?).into())
         }),
     ];
 
+    type Scope = OfAlbum;
     type Reply = PeopleList;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        node.read_snapshot(move |node| self.list(node)).await?
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        call.node.read_snapshot(move |node| self.list(call.album.as_deref(), node)).await?
     }
 }
 
 impl Typed for People {
     arguments_are!([One(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl People {
-    fn list(&self, node: &Snapshot) -> Result<PeopleList> {
-        let album = node.album(self.album.as_deref())?;
+    fn list(&self, album_label: Option<&str>, node: &Snapshot) -> Result<PeopleList> {
+        let album = node.album(album_label)?;
         let people = PhotoPeople::of(node, album);
         let asked = self.image.as_deref().map(|name| image_named(album, name)).transpose()?;
         let asked = asked.map(|view| (view.image.hash, people.people_in(&view.image.hash)));

@@ -17,8 +17,6 @@ use commands_core::selection::person::person_named;
   calotype merge-people Granny Oma Grandma
   /mergePeople Oma Grandma")]
 pub struct MergePeople {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Names of the people, ending with the name to keep
     #[arg(value_name = "PERSON", num_args = 2.., required = true)]
     pub people: Vec<String>,
@@ -26,7 +24,7 @@ pub struct MergePeople {
 
 impl Typed for MergePeople {
     arguments_are!([Many(Person)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for MergePeople {
@@ -36,13 +34,14 @@ impl Command for MergePeople {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("merge-people", |page| {
-        Ok(MergePeople { album: page.album()?, people: page.get("people")? }.into())
+        Ok(MergePeople { people: page.get("people")? }.in_album(page.album()?).into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        write_notes(node, self.album, Field::Same, move |_, album, plan| {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        write_notes(call.node, call.album, Field::Same, move |_, album, plan| {
             let people: Vec<_> =
                 self.people.iter().map(|name| person_named(album, name)).collect::<Result<_>>()?;
             if let Some((staying, others)) = people.split_last() {

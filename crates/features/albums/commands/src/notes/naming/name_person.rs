@@ -22,8 +22,6 @@ use commands_core::selection::select::SelectFlags;
   calotype name-person \"Aunt May\" party.jpg --box 0.4,0.2,0.1,0.15
   /namePerson Grandma sunset.jpg 'IMG_00*'")]
 pub struct NamePerson {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The name of the person
     #[arg(value_name = "PERSON")]
     pub person: String,
@@ -39,7 +37,7 @@ pub struct NamePerson {
 
 impl Typed for NamePerson {
     arguments_are!([One(NewPerson), Many(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 fn parse_area(text: &str) -> Result<Area, &'static str> {
@@ -63,17 +61,19 @@ impl Command for NamePerson {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("name-person", |page| {
         let (person, area) = (page.get("person")?, page.get("box")?);
-        Ok(NamePerson { album: page.album()?, person, names: Vec::new(), area, select: page.select()? }
+        Ok(NamePerson { person, names: Vec::new(), area, select: page.select()? }
+            .in_album(page.album()?)
             .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         const EXAMPLE: &str = "\0/namePerson Grandma sunset.jpg";
         let name = checked_name(&self.person)?;
         let which = ImageChoice { names: self.names, select: self.select }.refuse_if_empty(EXAMPLE)?;
-        write_notes(node, self.album, Field::Person, move |node, album, plan| {
+        write_notes(call.node, call.album, Field::Person, move |node, album, plan| {
             // A shell makes that of `name-person *.jpg`.
             if matches!(album.image_named(&name), crdt::Found::One(view) if view.name == name) {
                 let hint = format!("the person comes first: {EXAMPLE}");

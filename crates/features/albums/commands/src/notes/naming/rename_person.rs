@@ -19,8 +19,6 @@ use commands_core::selection::person::person_named;
   calotype rename-person Anna \"Anna Berg\"
   /renamePerson Grnadma Grandma")]
 pub struct RenamePerson {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The name of the person
     #[arg(value_name = "PERSON")]
     pub person: String,
@@ -31,7 +29,7 @@ pub struct RenamePerson {
 
 impl Typed for RenamePerson {
     arguments_are!([One(Person), One(NewName)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for RenamePerson {
@@ -41,19 +39,17 @@ impl Command for RenamePerson {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("rename-person", |page| {
-        Ok(RenamePerson {
-            album: page.album()?,
-            person: page.get("person")?,
-            new_name: page.get("new_name")?,
-        }
-        .into())
+        Ok(RenamePerson { person: page.get("person")?, new_name: page.get("new_name")? }
+            .in_album(page.album()?)
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let name = checked_name(&self.new_name)?;
-        write_notes(node, self.album, Field::Alias, move |_, album, plan| {
+        write_notes(call.node, call.album, Field::Alias, move |_, album, plan| {
             let person = person_named(album, &self.person)?;
             if let Some(other) =
                 album.people().named(&name).filter(|it| it.name != person.name && !it.files.is_empty())

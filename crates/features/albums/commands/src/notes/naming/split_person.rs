@@ -25,8 +25,6 @@ use commands_core::selection::select::SelectFlags;
   calotype split-person Anna --taken ..1990 --to \"Aunt Anna\"
   /splitPerson Grandma")]
 pub struct SplitPerson {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The name of the person
     #[arg(value_name = "PERSON")]
     pub person: String,
@@ -42,7 +40,7 @@ pub struct SplitPerson {
 
 impl Typed for SplitPerson {
     arguments_are!([One(Person), Any(Image)].with_destination(Thing::Person));
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 const EXAMPLE: &str = "\0/splitPerson Anna sunset.jpg --to Hanna";
@@ -58,22 +56,26 @@ impl Command for SplitPerson {
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("split-person", |page| {
         let to: Option<String> = page.get("to")?;
         let select = if to.is_some() { page.select()? } else { SelectFlags::default() };
-        Ok(SplitPerson { album: page.album()?, person: page.get("person")?, names: Vec::new(), to, select }
+        Ok(SplitPerson { person: page.get("person")?, names: Vec::new(), to, select }
+            .in_album(page.album()?)
             .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.select }.refuse_if_empty(EXAMPLE);
         match (self.to, which) {
-            (Some(to), which) => move_photos(node, self.album, self.person, checked_name(&to)?, which?).await,
+            (Some(to), which) => {
+                move_photos(call.node, call.album, self.person, checked_name(&to)?, which?).await
+            }
             (None, Ok(_)) => Err(Failure::new(
                 Code::Usage,
                 "who is in these images?",
                 format!("say it by --to: {EXAMPLE}"),
             )),
-            (None, Err(_)) => part(node, self.album, checked_name(&self.person)?).await,
+            (None, Err(_)) => part(call.node, call.album, checked_name(&self.person)?).await,
         }
     }
 }

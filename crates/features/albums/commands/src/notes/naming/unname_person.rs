@@ -22,8 +22,6 @@ use commands_core::selection::select::SelectFlags;
   calotype unname-person Grandma --taken 2024
   /unnamePerson Grandma sunset.jpg")]
 pub struct UnnamePerson {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// The name of the person
     #[arg(value_name = "PERSON")]
     pub person: String,
@@ -36,7 +34,7 @@ pub struct UnnamePerson {
 
 impl Typed for UnnamePerson {
     arguments_are!([One(Person), Many(Image)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Command for UnnamePerson {
@@ -48,21 +46,18 @@ impl Command for UnnamePerson {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("unname-person", |page| {
-        Ok(UnnamePerson {
-            album: page.album()?,
-            person: page.get("person")?,
-            names: Vec::new(),
-            select: page.select()?,
-        }
-        .into())
+        Ok(UnnamePerson { person: page.get("person")?, names: Vec::new(), select: page.select()? }
+            .in_album(page.album()?)
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = NotedImages;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.select }
             .refuse_if_empty("\0/unnamePerson Grandma sunset.jpg")?;
-        write_notes(node, self.album, Field::Person, move |node, album, plan| {
+        write_notes(call.node, call.album, Field::Person, move |node, album, plan| {
             let person = person_named(album, &self.person)?;
             let mut said = Vec::new();
             let people = PhotoPeople::of(node, album);

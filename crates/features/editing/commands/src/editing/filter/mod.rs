@@ -193,7 +193,6 @@ impl Typed for Arguments {
 
         let request: Request = if show || separate || hides {
             EditPhotos {
-                album,
                 which: ImageChoice { names, select },
                 recipe,
                 new_name,
@@ -205,11 +204,12 @@ impl Typed for Arguments {
                 overruling: Overruling::Nothing,
                 in_sight: Default::default(),
             }
+            .in_album(album)
             .into()
         } else if is_one_image {
-            Filter { album, name: names[0].clone(), recipe, new_name, lab, together, wording }.into()
+            Filter { name: names[0].clone(), recipe, new_name, lab, together, wording }.in_album(album).into()
         } else {
-            FilterMany { album, names, recipe, select, lab, together, wording }.into()
+            FilterMany { names, recipe, select, lab, together, wording }.in_album(album).into()
         };
         Ok(DoorTask::Ask(request))
     }
@@ -241,7 +241,6 @@ impl Arguments {
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct Filter {
-    pub album: Option<String>,
     pub name: String,
     pub recipe: String,
     pub new_name: Option<String>,
@@ -254,7 +253,6 @@ pub struct Filter {
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FilterMany {
-    pub album: Option<String>,
     /// Names of images, or patterns. Without any, `select` alone chooses.
     pub names: Vec<String>,
     pub recipe: String,
@@ -273,20 +271,27 @@ impl Command for Filter {
     completes_names_in!(name);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = FilteredImage;
 
     fn typed_file(&self) -> Option<TypedFile> {
-        TypedFile::entry(&self.album, self.new_name.as_ref())
+        TypedFile::entry(self.new_name.as_ref())
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        Box::pin(self.make(node, progress_sender)).await
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        Box::pin(self.make(call.album.clone(), call.node, call.progress)).await
     }
 }
 
 impl Filter {
-    async fn make(self, node: &Handle, progress_sender: &ProgressSender) -> Result<FilteredImage> {
-        let Filter { album, name, recipe, new_name, lab, together, wording } = self;
+    async fn make(
+        self,
+        album_label: Option<String>,
+        node: &Handle,
+        progress_sender: &ProgressSender,
+    ) -> Result<FilteredImage> {
+        let Filter { name, recipe, new_name, lab, together, wording } = self;
+        let album = album_label;
         let (album, lab) = (album.as_deref(), lab.as_deref());
         let id = require_right_to_add(node, album.map(str::to_owned)).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
@@ -408,6 +413,7 @@ impl Command for FilterMany {
     completes_names_in!(names);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = FilterReply;
 
     fn access(&self) -> Access {
@@ -415,46 +421,49 @@ impl Command for FilterMany {
         if self.lab.is_some() || self.together { Self::ACCESS } else { Access::PairedTemporarily }
     }
 
-    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(mut self, mut call: Call<'_>) -> Result<Self::Reply> {
         // `a[1].jpg` looks like a pattern. If an image has that name, the reply is that for one image.
         if let [name] = &self.names[..]
             && !self.select.narrows()
-            && means_one_image(node, self.album.as_deref(), name).await?
+            && means_one_image(call.node, call.album.as_deref(), name).await?
         {
             let name = name.clone();
-            let FilterMany { album, recipe, lab, together, wording, .. } = self;
-            let filter = Filter { album, name, recipe, new_name: None, lab, together, wording };
-            return filter.run(node, progress_sender).await.map(FilterReply::One);
+            let FilterMany { recipe, lab, together, wording, .. } = self;
+            let album = call.album;
+            let filter = Filter { name, recipe, new_name: None, lab, together, wording }.in_album(album);
+            return filter.run(call.node, call.progress).await.map(FilterReply::One);
         }
 
-        let id = require_right_to_add(node, self.album.clone()).await?;
+        let id = require_right_to_add(call.node, call.album.clone()).await?;
         // The current album may change while this command runs.
-        self.album = Some(id.hex());
+        call.album = Some(id.hex());
         if !self.names.is_empty() {
             let choice = ImageChoice { names: std::mem::take(&mut self.names), select: self.select };
             let find_images = move |node: &Snapshot| images_to_filter(node, album_here(node, id)?, &choice);
-            self.select = SelectFlags::of_entries(node.read_snapshot(find_images).await??);
+            self.select = SelectFlags::of_entries(call.node.read_snapshot(find_images).await??);
         }
 
         if let Some(lab) = &self.lab {
-            self.recipe = Box::pin(spell_for_lab(node, id, lab, &self.recipe)).await;
+            self.recipe = Box::pin(spell_for_lab(call.node, id, lab, &self.recipe)).await;
         }
         if let Some(lab) = &self.lab
-            && let Some(wish) = BackgroundWish::read(node, id, &self.recipe).await?
+            && let Some(wish) = BackgroundWish::read(call.node, id, &self.recipe).await?
         {
             // All images get the same background, which is generated for the first of them.
-            let (album, first_image) = self.first_image(node, id).await?;
+            let (album, first_image) = self.first_image(call.node, id).await?;
             let Some(photo) = first_image else {
                 return Ok(FilteredImages { album, recipe: self.recipe, ..FilteredImages::default() }.into());
             };
-            self.recipe = wish.generate(node, id, &photo, lab, progress_sender).await?.to_string();
+            self.recipe = wish.generate(call.node, id, &photo, lab, call.progress).await?.to_string();
         }
 
         let wording = self.wording;
-        let mut report = Box::pin(self.add_versions(node, id, progress_sender)).await?;
-        report.remarks.first_frame_only = Box::pin(sources_with_more_frames(node, id, &report.made)).await;
+        let mut report =
+            Box::pin(self.add_versions(call.album.clone(), call.node, id, call.progress)).await?;
+        report.remarks.first_frame_only =
+            Box::pin(sources_with_more_frames(call.node, id, &report.made)).await;
         if wording == Wording::Typed {
-            report.remarks.nobody = sources_without_person(node, id, &report.made, progress_sender).await;
+            report.remarks.nobody = sources_without_person(call.node, id, &report.made, call.progress).await;
         }
         report.into_result(wording).map(FilterReply::Many)
     }
@@ -478,12 +487,13 @@ impl FilterMany {
 
     async fn add_versions(
         self,
+        album_label: Option<String>,
         node: &Handle,
         id: AlbumId,
         progress_sender: &ProgressSender,
     ) -> Result<FilteredImages> {
         let wording = self.wording;
-        let wanted = Wanted::read(node, self.album.as_deref(), &self.recipe, self.lab.is_some()).await?;
+        let wanted = Wanted::read(node, album_label.as_deref(), &self.recipe, self.lab.is_some()).await?;
         let select = self.select;
         let find_images = move |node: &Snapshot| plan(node, album_here(node, id)?, &select, &wanted, wording);
         let Planned { mut report, batches, hint } = node.read_snapshot(find_images).await??;

@@ -87,7 +87,7 @@ pub(super) async fn keep_result(
         Some(version) => add_version(node, id, name, version, new_name).await?,
         None => {
             let (album, wording) = (album_label, Wording::Final);
-            let filter = Filter { album, name, recipe, new_name, lab, together: false, wording };
+            let filter = Filter { name, recipe, new_name, lab, together: false, wording }.in_album(album);
             filter.run(node, progress_sender).await?
         }
     };

@@ -127,13 +127,12 @@ impl Typed for Arguments {
         if let StageAct::Keep { new_name: Some(name), .. } = &mut act {
             *name = check::image_name(name)?;
         }
-        Ok(DoorTask::Ask(Stage { album: context.album(), act, wording: Wording::Typed }.into()))
+        Ok(DoorTask::Ask(Stage { act, wording: Wording::Typed }.in_album(context.album()).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Stage {
-    pub album: Option<String>,
     pub act: StageAct,
     /// Who has worded the proposed recipes.
     pub wording: Wording,
@@ -147,15 +146,16 @@ impl Command for Stage {
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("stage", |page| {
         let act = page.required("act")?;
         let wording = if matches!(act, StageAct::Propose { .. }) { Wording::Editor } else { Wording::Typed };
-        Ok(Stage { album: page.album()?, act, wording }.into())
+        Ok(Stage { act, wording }.in_album(page.album()?).into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = StageState;
 
     fn typed_names(&mut self) -> Option<TypedNames<'_>> {
         let StageAct::Open { name } = &mut self.act else { return None };
-        Some(TypedNames::new(&self.album, [name]))
+        Some(TypedNames::new([name]))
     }
 
     fn access(&self) -> Access {
@@ -185,93 +185,91 @@ impl Command for Stage {
         }
     }
 
-    fn album(&self) -> Option<&str> {
-        self.album.as_deref()
-    }
-
     fn typed_file(&self) -> Option<TypedFile> {
         match &self.act {
-            StageAct::Keep { new_name, .. } => TypedFile::entry(&self.album, new_name.as_ref()),
+            StageAct::Keep { new_name, .. } => TypedFile::entry(new_name.as_ref()),
             _ => None,
         }
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let Self { album: album_label, act, wording } = self;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let Self { act, wording } = self;
+        let album_label = call.album;
 
         // Alone, this device would coordinate a stage of its own, which could later replace what the others have decided.
         if act != StageAct::Look {
-            node.require_online()?;
+            call.node.require_online()?;
         }
 
         let label = album_label.clone();
-        let id = node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
-        node::swarm::join_stage(node, id).await?;
+        let id = call.node.with(move |node| Ok::<_, Failure>(node.album(label.as_deref())?.id())).await??;
+        node::swarm::join_stage(call.node, id).await?;
 
-        let picture = picture_of_vote(node, id).await?;
+        let picture = picture_of_vote(call.node, id).await?;
         let mut remarks = FilterRemarks::default();
         let mut keep_id = None;
         match act {
             StageAct::Look => {}
-            StageAct::Open { name } => open_image(node, id, name, progress_sender).await?,
-            StageAct::Ask => act_on_stage(node, id, stage::MemberAct::Ask {}).await?,
+            StageAct::Open { name } => open_image(call.node, id, name, call.progress).await?,
+            StageAct::Ask => act_on_stage(call.node, id, stage::MemberAct::Ask {}).await?,
             StageAct::Propose { recipes: typed_recipes, vote_ms, lab: None } => {
                 let no_lab = None;
                 let (texts, hint) =
-                    Box::pin(fit_proposals(node, id, &typed_recipes, no_lab, wording)).await?;
+                    Box::pin(fit_proposals(call.node, id, &typed_recipes, no_lab, wording)).await?;
                 remarks.hint = hint.filter(|_| wording == Wording::Typed);
 
                 let mut recipes = Vec::new();
                 for text in texts {
-                    recipes.push(read_recipe(node, album_label.as_deref(), &text).await?.to_string());
+                    recipes.push(read_recipe(call.node, album_label.as_deref(), &text).await?.to_string());
                 }
-                let recipes = upright_proposals(node, id, recipes, wording).await?;
-                Box::pin(propose(node, id, picture, recipes, vote_ms)).await?;
+                let recipes = upright_proposals(call.node, id, recipes, wording).await?;
+                Box::pin(propose(call.node, id, picture, recipes, vote_ms)).await?;
             }
             StageAct::Propose { recipes: typed_recipes, vote_ms, lab: Some(lab) } => {
                 let (typed_recipes, hint) =
-                    Box::pin(fit_proposals(node, id, &typed_recipes, Some(lab.as_str()), wording)).await?;
+                    Box::pin(fit_proposals(call.node, id, &typed_recipes, Some(lab.as_str()), wording))
+                        .await?;
                 remarks.hint = hint;
 
                 // Generating may take longer than the minute for proposing, so the turn is taken afterwards.
                 let prepared =
-                    at_lab::prepare_proposals(node, id, &typed_recipes, vote_ms, &lab, progress_sender);
+                    at_lab::prepare_proposals(call.node, id, &typed_recipes, vote_ms, &lab, call.progress);
                 let at_lab::LabProposals { recipes, lab_notes } = Box::pin(prepared).await?;
                 remarks.lab_notes = lab_notes;
 
                 let explain = |failure| at_lab::mention_pictures(failure, &typed_recipes);
-                let recipes = upright_proposals(node, id, recipes, wording).await.map_err(explain)?;
-                Box::pin(propose(node, id, picture, recipes, vote_ms)).await.map_err(explain)?;
+                let recipes = upright_proposals(call.node, id, recipes, wording).await.map_err(explain)?;
+                Box::pin(propose(call.node, id, picture, recipes, vote_ms)).await.map_err(explain)?;
             }
             StageAct::Vote { recipe } => {
-                let fitted = Box::pin(fit_vote(node, id, &recipe)).await?;
-                let stored = at_lab::with_known_background(node, id, fitted).await?;
+                let fitted = Box::pin(fit_vote(call.node, id, &recipe)).await?;
+                let stored = at_lab::with_known_background(call.node, id, fitted).await?;
                 // A recipe that names an image was proposed with numbers in place of the name.
-                let stored = read_recipe(node, album_label.as_deref(), &stored)
+                let stored = read_recipe(call.node, album_label.as_deref(), &stored)
                     .await
                     .map_or(stored, |it| it.to_string());
-                let vote = node.with(move |node| parse_vote(node, id, &stored, &recipe)).await??;
-                act_on_stage(node, id, vote).await?;
+                let vote = call.node.with(move |node| parse_vote(node, id, &stored, &recipe)).await??;
+                act_on_stage(call.node, id, vote).await?;
             }
             StageAct::Keep { new_name, lab, overrules } => {
                 let act = StageAct::Keep { new_name: new_name.clone(), lab: lab.clone(), overrules: true };
-                let confirmed = Stage { album: Some(id.hex()), act, wording };
+                let confirmed = Stage { act, wording }.in_album(Some(id.hex()));
                 let overruling = if overrules { Overruling::Clashes } else { Overruling::Nothing };
 
-                let kept = keep_result(node, id, album_label, new_name, lab, overruling, progress_sender);
+                let kept = keep_result(call.node, id, album_label, new_name, lab, overruling, call.progress);
                 (remarks, keep_id) =
                     Box::pin(kept).await.map_err(|failure| ask_about_clash(failure, confirmed))?;
             }
-            StageAct::Close => act_on_stage(node, id, stage::MemberAct::Close {}).await?,
+            StageAct::Close => act_on_stage(call.node, id, stage::MemberAct::Close {}).await?,
         }
 
-        let mut state = node.with(move |node| read_state(node, id)).await??;
+        let mut state = call.node.with(move |node| read_state(node, id)).await??;
         // A result that was undone can be kept again.
-        if is_result_removed(node, id).await? {
+        if is_result_removed(call.node, id).await? {
             state.result = None;
         }
 
-        add_pictures(node, id, &mut state).await?;
+        add_pictures(call.node, id, &mut state).await?;
         Ok(StageState { keep_id, remarks, ..state })
     }
 }
@@ -343,7 +341,7 @@ fn image_on_stage(node: &Node, id: AlbumId) -> Result<crdt::ImageView> {
 }
 
 /// Turns a clash of the winner with a later edit into a question. Any other failure stays as it is.
-fn ask_about_clash(failure: Failure, confirmed: Stage) -> Failure {
+fn ask_about_clash(failure: Failure, confirmed: InAlbum<Stage>) -> Failure {
     if failure.reason.as_deref() != Some(&Reason::EditClash) {
         return failure;
     }

@@ -45,8 +45,6 @@ const KEY_DIGITS: usize = 64;
   calotype get-or-set --limit 20 --skip 20
   /getOrSet sunset.jpg")]
 pub struct GetOrSet {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Only the newest N elements (default: all)
     #[arg(long, short = 'n', value_name = "N")]
     pub limit: Option<usize>,
@@ -203,10 +201,11 @@ impl Command for GetOrSet {
     const ONLY_LOOKS: bool = true;
     needs_one_album!(ReadsFacts);
 
+    type Scope = OfAlbum;
     type Reply = OrSet;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (label, at) = (self.album.clone(), self.at.clone());
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (label, at) = (call.album.clone(), self.at.clone());
         let read_state = move |node: &Snapshot, album: &Album| {
             // The costs are those of the whole album, and working them out reads all its ops.
             let sizes = if self.image.is_none() { node.engine.snapshot().sizes(&album.id()) } else { None };
@@ -216,13 +215,13 @@ impl Command for GetOrSet {
             let or_set = self.read_or_set(node, album, sizes.as_ref(), file);
             Ok(OrSet { image, ..or_set })
         };
-        read_album_at(node, label, at, read_state).await
+        read_album_at(call.node, label, at, read_state).await
     }
 }
 
 impl Typed for GetOrSet {
     arguments_are!([One(ImageOrRemoved)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl GetOrSet {

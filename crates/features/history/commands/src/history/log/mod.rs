@@ -36,8 +36,6 @@ use commands_core::selection::select::{parse_count, users_named};
   calotype log --by bob --image sunset.jpg
   /log --graph")]
 pub struct Log {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Show at most N entries (default: all; at the prompt: a page)
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
@@ -109,7 +107,6 @@ impl Command for Log {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("log", |page| {
         Ok(Log {
-            album: page.album()?,
             limit: page.limit(50)?,
             offset: page.get("offset")?,
             by: page.get("by")?,
@@ -118,10 +115,12 @@ impl Command for Log {
             overruled: false,
             graph: false,
         }
+        .in_album(page.album()?)
         .into())
     })
     .with_details()];
 
+    type Scope = OfAlbum;
     type Reply = History;
 
     fn lay_out(&mut self, layout: Layout) {
@@ -134,22 +133,22 @@ impl Command for Log {
         has_next_page.then(|| Self { offset: self.offset + page.entries.len(), ..self.clone() })
     }
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let ReadHistory { album, mut history, mut skipped, .. } = self.clone().read(node).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let ReadHistory { album, mut history, mut skipped, .. } =
+            self.clone().read(call.album.clone(), call.node).await?;
         let own_entries = history.entries.len();
 
         // The history goes on in the albums that this one continues.
-        for archive in node.with(move |node| node.predecessors_of(album)).await? {
+        for archive in call.node.with(move |node| node.predecessors_of(album)).await? {
             // A conflict in an earlier album cannot be settled any more, and its ops are no part of this album's graph.
             if history.more || self.overruled || self.graph {
                 break;
             }
             let limit = self.limit.map(|limit| limit - history.entries.len());
-            let rest =
-                Log { album: Some(archive.hex()), limit, offset: self.offset - skipped, ..self.clone() };
+            let rest = Log { limit, offset: self.offset - skipped, ..self.clone() };
 
             // The member or the image may have come later.
-            let Ok(earlier) = rest.read(node).await else { break };
+            let Ok(earlier) = rest.read(Some(archive.hex()), call.node).await else { break };
             skipped += earlier.skipped;
             history.inherited.extend(earlier.history.inherited);
             history.merges.extend(earlier.history.merges);
@@ -172,13 +171,14 @@ struct ReadHistory {
 }
 
 impl Typed for Log {
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Log {
     /// Reads a page of one album's history, with the times of arrival.
-    async fn read(self, node: &Handle) -> Result<ReadHistory> {
-        let mut read = node.read_snapshot(move |node| self.read_history(node)).await??;
+    async fn read(self, album_label: Option<String>, node: &Handle) -> Result<ReadHistory> {
+        let mut read =
+            node.read_snapshot(move |node| self.read_history(album_label.as_deref(), node)).await??;
         summaries::store(node, read.album, std::mem::take(&mut read.new_summaries)).await?;
 
         let entries_without_time = read.history.entries.iter_mut().filter(|entry| entry.at.is_none());
@@ -187,8 +187,8 @@ impl Log {
         Ok(read)
     }
 
-    fn read_history(self, node: &Snapshot) -> Result<ReadHistory> {
-        let album = &*with_later_purges(node, node.album(self.album.as_deref())?);
+    fn read_history(self, album_label: Option<&str>, node: &Snapshot) -> Result<ReadHistory> {
+        let album = &*with_later_purges(node, node.album(album_label)?);
         let mut reader = HistoryReader::new(node, album);
         reader.is_brief = self.brief;
         let author = self.by.map(|name| {

@@ -36,8 +36,6 @@ use commands_core::prelude::*;
   calotype why sunset.jpg --json
   /why sunset.jpg")]
 pub(crate) struct Why {
-    #[arg(skip)]
-    pub album: Option<String>,
     /// Name of the image, in the album or in the trash
     pub name: String,
 }
@@ -130,18 +128,20 @@ impl Command for Why {
     needs_one_album!(ReadsFacts);
     completes_names_in!(name, AlbumAndTrash);
 
+    type Scope = OfAlbum;
     type Reply = Story;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let (album, mut story) = self.read(node).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let (album, mut story) = self.read(call.album.clone(), call.node).await?;
 
         // The story goes on in the albums that this one continues, unless the image came later.
-        for archive in node.with(move |node| node.predecessors_of(album)).await? {
-            let there = Why { album: Some(archive.hex()), name: story.hash.clone() };
-            let Ok((_, earlier)) = there.read(node).await else { break };
+        for archive in call.node.with(move |node| node.predecessors_of(album)).await? {
+            let there = Why { name: story.hash.clone() };
+            let Ok((_, earlier)) = there.read(Some(archive.hex()), call.node).await else { break };
 
             let label = move |node: &mut Node| album_here(node, archive).map(|it| node.name_with_owner(it));
-            let why = Story { album: node.with(label).await??, carried: CarriedBy::default(), ..earlier };
+            let why =
+                Story { album: call.node.with(label).await??, carried: CarriedBy::default(), ..earlier };
             story.earlier.push(EarlierStory { why });
         }
         Ok(story)
@@ -150,12 +150,13 @@ impl Command for Why {
 
 impl Typed for Why {
     arguments_are!([One(ImageOrRemoved)]);
-    asks_in_album!();
+    asks_as_typed!();
 }
 
 impl Why {
-    async fn read(self, node: &Handle) -> Result<(AlbumId, Story)> {
-        let (album_id, mut story) = node.read_snapshot(move |node| self.read_story(node)).await??;
+    async fn read(self, album_label: Option<String>, node: &Handle) -> Result<(AlbumId, Story)> {
+        let (album_id, mut story) =
+            node.read_snapshot(move |node| self.read_story(album_label.as_deref(), node)).await??;
         let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
         let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
         fill_arrival_times(node, album_id, arrivals).await?;
@@ -163,8 +164,8 @@ impl Why {
     }
 
     /// Reads the story, still without the times of arrival.
-    fn read_story(self, node: &Snapshot) -> Result<(AlbumId, Story)> {
-        let album = &*with_later_purges(node, node.album(self.album.as_deref())?);
+    fn read_story(self, album_label: Option<&str>, node: &Snapshot) -> Result<(AlbumId, Story)> {
+        let album = &*with_later_purges(node, node.album(album_label)?);
         let (shown_name, hash) = find_past_image(album, &self.name)?;
         let mut reader = HistoryReader::new(node, album);
         let scenes = album.story(&hash).scenes.into_iter();

@@ -72,14 +72,13 @@ impl Typed for Arguments {
             Some(HeldSubcommand::Accept(named)) => (HeldAct::Accept, named.which),
             Some(HeldSubcommand::Drop(named)) => (HeldAct::Drop, named.which),
         };
-        let held = Held { album: context.album(), act, which, all: self.all };
+        let held = Held { act, which, all: self.all }.in_album(context.album());
         Ok(DoorTask::Ask(held.into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Held {
-    pub album: Option<String>,
     pub act: HeldAct,
     /// What to accept or drop: names of members, or the first digits of ids.
     pub which: Vec<String>,
@@ -152,15 +151,12 @@ impl Command for Held {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("held", |page| {
-        Ok(Held {
-            album: page.album()?,
-            act: page.get_or("act", HeldAct::List)?,
-            which: page.get("which")?,
-            all: page.get("all")?,
-        }
-        .into())
+        Ok(Held { act: page.get_or("act", HeldAct::List)?, which: page.get("which")?, all: page.get("all")? }
+            .in_album(page.album()?)
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = HeldList;
 
     fn access(&self) -> Access {
@@ -175,17 +171,16 @@ impl Command for Held {
         self.act == HeldAct::List
     }
 
-    fn album(&self) -> Option<&str> {
-        self.album.as_deref()
-    }
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let label = self.album.clone();
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let label = call.album.clone();
         let held = match self.act {
-            HeldAct::List => node.read_snapshot(move |node| self.list(node)).await??,
-            HeldAct::Accept => Box::pin(self.accept(node)).await?,
+            HeldAct::List => {
+                call.node.read_snapshot(move |node| self.list(call.album.as_deref(), node)).await??
+            }
+            HeldAct::Accept => Box::pin(self.accept(call.album.clone(), call.node)).await?,
             HeldAct::Drop => {
-                let (held, durable) = node.with(move |node| self.note_as_dropped(node)).await??;
+                let (held, durable) =
+                    call.node.with(move |node| self.note_as_dropped(call.album.as_deref(), node)).await??;
                 wait_until_stored(durable).await?;
                 held
             }
@@ -195,7 +190,7 @@ impl Command for Held {
             Ok(album) => held.with_details(node, album),
             Err(_) => held,
         };
-        node.read_snapshot(add_details).await
+        call.node.read_snapshot(add_details).await
     }
 }
 
@@ -283,8 +278,8 @@ impl Acceptance {
 }
 
 impl Held {
-    fn list(&self, node: &Snapshot) -> Result<HeldList> {
-        let album = node.album(self.album.as_deref())?;
+    fn list(&self, album_label: Option<&str>, node: &Snapshot) -> Result<HeldList> {
+        let album = node.album(album_label)?;
         let dropped = read_dropped(node, &album.id());
         let mut held = open_commands(album);
 
@@ -296,9 +291,9 @@ impl Held {
         })
     }
 
-    async fn accept(self, node: &Handle) -> Result<HeldList> {
+    async fn accept(self, album_label: Option<String>, node: &Handle) -> Result<HeldList> {
         let plan = move |node: &Snapshot| {
-            let album = node.album(self.album.as_deref())?;
+            let album = node.album(album_label.as_deref())?;
             rights::require_role(node, album, Role::Curator)?;
 
             let (chosen, named) = self.find_commands(node, album)?;
@@ -332,8 +327,8 @@ impl Held {
         node.with(mark_accepted).await?
     }
 
-    fn note_as_dropped(&self, node: &Node) -> Result<(HeldList, Durable)> {
-        let album = node.album(self.album.as_deref())?;
+    fn note_as_dropped(&self, album_label: Option<&str>, node: &Node) -> Result<(HeldList, Durable)> {
+        let album = node.album(album_label)?;
         let (chosen, _) = self.find_commands(node, album)?;
         let note = |command: &HeldCommand| DROPPED.mark(&(album.id(), command.id));
         let durable = node.write_durably(chosen.iter().map(note).collect());

@@ -60,13 +60,14 @@ impl Command for InviteBack {
     const FROM_PAGE: &[PageRule] =
         &[PageRule::at_home("invite-back", |page| Ok(InviteBack { user: page.get("user")? }.into()))];
 
+    type Scope = OfHome;
     type Reply = InviteCode;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let name = self.user.clone();
-        let (member, albums) = node.with(move |node| find_member(node, &name)).await??;
+        let (member, albums) = call.node.with(move |node| find_member(node, &name)).await??;
         let own_code = OwnCode { returning_member: Some(member), ..new_code() };
-        match open(node, own_code, human::list_names(&albums, 5)).await? {
+        match open(call.node, own_code, human::list_names(&albums, 5)).await? {
             Ok(code) => Ok(InviteCode { back: Some(self.user), ..code }),
             Err(why_closed) => {
                 let message = format!("{} could not reach this computer: {why_closed}", self.user);

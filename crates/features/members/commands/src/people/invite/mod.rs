@@ -84,15 +84,16 @@ impl Typed for Arguments {
         let album = albums_commands::albums::named_album(&self.into, context)?;
         let (role, uses) = (self.role, self.uses);
         if self.link {
-            return Ok(DoorTask::Ask(crate::people::invite_link::InviteLink { album, role, uses }.into()));
+            return Ok(DoorTask::Ask(
+                crate::people::invite_link::InviteLink { role, uses }.in_album(album).into(),
+            ));
         }
-        Ok(DoorTask::Ask(Invite { album, role, uses }.into()))
+        Ok(DoorTask::Ask(Invite { role, uses }.in_album(album).into()))
     }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Invite {
-    pub album: Option<String>,
     pub role: String,
     /// How many people the code is for.
     pub uses: u32,
@@ -136,60 +137,54 @@ pub struct InviteCode {
 impl Command for Invite {
     const NAME: &str = "invite";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|request| Some(SharedAlbum::Named(request.album.clone())));
+    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::Named(album)));
     const TAKES_ALBUM_AS_ARGUMENT: bool = true;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("invite", |page| {
-        Ok(Invite {
-            album: page.album()?,
-            role: page.get_or("role", Role::Contributor.to_string())?,
-            uses: page.uses()?,
-        }
-        .into())
+        Ok(Invite { role: page.get_or("role", Role::Contributor.to_string())?, uses: page.uses()? }
+            .in_album(page.album()?)
+            .into())
     })];
 
+    type Scope = OfAlbum;
     type Reply = InviteCode;
 
-    fn album(&self) -> Option<&str> {
-        self.album.as_deref()
+    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+        (self.role == Role::Curator.to_string()).then_some(GivenOriginals::InTrash(album))
     }
 
-    fn given_originals(&self) -> Option<GivenOriginals> {
-        (self.role == Role::Curator.to_string()).then(|| GivenOriginals::InTrash(self.album.clone()))
-    }
-
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let role = Role::try_from(self.role)
             .map_err(|error| Failure::new(Code::Usage, error, "viewer, contributor or curator"))?;
-        let label = self.album;
+        let label = call.album;
         // From here on the album has its id: another one may become the current album while this command waits.
-        let album = node.with(move |node| may_invite(node, label.as_deref(), role)).await??;
-        let client = match direct::answering_central(node).await {
+        let album = call.node.with(move |node| may_invite(node, label.as_deref(), role)).await??;
+        let client = match direct::answering_central(call.node).await {
             Ok(client) => client,
             Err(failure) => {
-                return direct::invite_without_central(node, (album, role), self.uses, failure).await;
+                return direct::invite_without_central(call.node, (album, role), self.uses, failure).await;
             }
         };
         // If the central runs on this machine, guests have to be able to connect to it.
-        let mut access = reach::open_to_album_guests(node, Duration::from_millis(CODE_TTL_MS)).await?;
+        let mut access = reach::open_to_album_guests(call.node, Duration::from_millis(CODE_TTL_MS)).await?;
         let dht_asked_at = tokio::time::Instant::now();
         // The code works across the internet only if it has this number.
-        let internet_number = hosting::find_free_number(node).await;
+        let internet_number = hosting::find_free_number(call.node).await;
         // The central lets somebody open a code only if the album's list calls them owner or curator, so the list has
         // to be up to date.
-        central::announce_members(node, album).await;
+        central::announce_members(call.node, album).await;
         let devices = client.album_peers(&album).await.unwrap_or_default();
         let devices = devices.into_iter().map(|peer| peer.cert).collect();
         let seal = move |node: &mut Node| seal_invite(node, album, role, self.uses, devices);
-        let SealedInvite { boxes, mut own_code, album_name } = node.with(seal).await??;
+        let SealedInvite { boxes, mut own_code, album_name } = call.node.with(seal).await??;
         let opening = client.mailbox_open_for_at(internet_number, self.uses, album, boxes, CODE_TTL_MS);
         own_code.number = opening.await.map_err(central::client_failure)?.number;
         if let Some(network) = &mut access.network {
-            let internet = node::discovery::internet::check_since(node, dht_asked_at).await;
+            let internet = node::discovery::internet::check_since(call.node, dht_asked_at).await;
             network.note_internet(&internet, internet_number == Some(own_code.number));
         }
         // Kept before it is shown, so that this node can later report what became of the code.
-        own_codes::store(node, &own_code).await?;
+        own_codes::store(call.node, &own_code).await?;
         Ok(InviteCode::new(&own_code, album_name, access))
     }
 }
@@ -277,15 +272,16 @@ impl Command for CancelInvite {
     const FROM_PAGE: &[PageRule] =
         &[PageRule::at_home("cancel-invite", |page| Ok(CancelInvite { number: page.get("number")? }.into()))];
 
+    type Scope = OfHome;
     type Reply = DoneMessage;
 
-    async fn run(self, node: &Handle, _progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         // The newest one: an older code may have the same number at another central.
-        let find_code = node.with(move |node| {
+        let find_code = call.node.with(move |node| {
             own_codes::all(node).into_iter().rfind(|own_code| own_code.number == self.number)
         });
         let Some(mut own_code) = find_code.await? else {
-            if let Some(done) = crate::people::invite_link::cancel(node, self.number).await? {
+            if let Some(done) = crate::people::invite_link::cancel(call.node, self.number).await? {
                 return reply_done(done);
             }
             let message = format!("you made no code {}", self.number);
@@ -293,20 +289,23 @@ impl Command for CancelInvite {
             return Err(Failure::new(Code::NotFound, message, hint));
         };
         // This comes first, because guests nearby can use the code at this machine while the central is away.
-        node::invitations::answer::stop_answering(node, own_code.id, own_code.until).await?;
+        node::invitations::answer::stop_answering(call.node, own_code.id, own_code.until).await?;
         if !own_code.is_direct {
-            let closed = central::wait_for_client(node, CENTRAL_WAIT).await?.mailbox_close(self.number).await;
+            let closed =
+                central::wait_for_client(call.node, CENTRAL_WAIT).await?.mailbox_close(self.number).await;
             closed.map_err(central::client_failure)?;
         }
         if own_code.is_open() {
             (own_code.state, own_code.is_end_reported) = (MailboxState::Closed, true);
-            own_codes::store(node, &own_code).await?;
+            own_codes::store(call.node, &own_code).await?;
         }
         let id = own_code.album;
         // The code has ended in any case. If this fails, the user's other computers take it for open until it expires.
-        let _ = commands_core::entrances::phone_notes::note_sharing(node, id.hex(), Default::default()).await;
+        let _ = commands_core::entrances::phone_notes::note_sharing(call.node, id.hex(), Default::default())
+            .await;
 
-        let name = node.with(move |node| node.engine.album(&id).map(|album| album.name().to_owned())).await?;
+        let name =
+            call.node.with(move |node| node.engine.album(&id).map(|album| album.name().to_owned())).await?;
         let into = name.map_or("in".to_owned(), |name| format!("into {name}"));
         reply_done(format!("the code {} lets nobody {into} any more", own_code.code()))
     }

@@ -197,26 +197,27 @@ impl Command for Begin {
         Ok(Begin { code, host, account, timeout_ms: JOIN_TIMEOUT_MS }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = Session;
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if Link::is_meant(&self.code) {
             arriving::find_by_link(&self.code, self.host.as_deref()).await?;
-            return self.account.run(node, progress_sender).await;
+            return self.account.run(call).await;
         }
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
-        let trial = CentralOnTrial::begin(node).await?;
+        let trial = CentralOnTrial::begin(call.node).await?;
         let inviter_host = tokio::select! {
             biased;
-            () = progress_sender.closed() => return Err(stopped_before_account()),
-            found = find_code(node, code.number, self.host, deadline, progress_sender) => found?,
+            () = call.progress.closed() => return Err(stopped_before_account()),
+            found = find_code(call.node, code.number, self.host, deadline, call.progress) => found?,
         };
         let has_code = true;
-        let reply = self.account.make_account(node, has_code, progress_sender).await?;
+        let reply = self.account.make_account(call.node, has_code, call.progress).await?;
         trial.hand_on(code.number).await?;
         // Kept for the join that follows: asking the central for a code's number counts against a limit.
-        node.with(move |node| node.codes.note_located(code.number, inviter_host)).await?;
+        call.node.with(move |node| node.codes.note_located(code.number, inviter_host)).await?;
         Ok(reply)
     }
 }
@@ -232,70 +233,71 @@ impl Command for Join {
         Ok(Join { code, host, account: None, timeout_ms: JOIN_TIMEOUT_MS }.into())
     })];
 
+    type Scope = OfHome;
     type Reply = JoinReply;
 
     fn changes(&self) -> bool {
         true
     }
 
-    async fn run(self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let _under_way = node.with(|node| node.central.joins.begin()).await?;
+    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+        let _under_way = call.node.with(|node| node.central.joins.begin()).await?;
 
         if Link::is_meant(&self.code) {
             let found = arriving::find_by_link(&self.code, self.host.as_deref()).await?;
-            let session = sign_in(node, self.account, progress_sender).await?;
-            let joined = Box::pin(arriving::join(node, found, session.clone(), progress_sender)).await;
+            let session = sign_in(call.node, self.account, call.progress).await?;
+            let joined = Box::pin(arriving::join(call.node, found, session.clone(), call.progress)).await;
             return with_account(joined.map(JoinReply::Joined), session);
         }
         let code = codes::parse_code(&self.code)?;
         let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
-        if let Some(offer) = album_joined_by(node, &code).await? {
+        if let Some(offer) = album_joined_by(call.node, &code).await? {
             let no_new_account = None;
-            let joined = enter_offered_album(node, offer, no_new_account).await?;
+            let joined = enter_offered_album(call.node, offer, no_new_account).await?;
             return Ok(JoinReply::Joined(JoinedAlbum { already: true, ..joined }));
         }
         // Before the code is used up. Its album is not known yet.
-        node.with(|node| node::swarm::require_room_for_album(node, Some(AlbumId([0; 32])))).await??;
-        let mut join_try = resume_or_begin(node, &code).await?;
-        let trial = CentralOnTrial::begin_join(node, code.number).await?;
+        call.node.with(|node| node::swarm::require_room_for_album(node, Some(AlbumId([0; 32])))).await??;
+        let mut join_try = resume_or_begin(call.node, &code).await?;
+        let trial = CentralOnTrial::begin_join(call.node, code.number).await?;
         if let Some(address) = join_try.central.clone() {
             trial.resume(address, CENTRAL_WAIT).await?;
         }
         // What `Begin` has found, if it went before. There is an `inviter_host` only if the code is not open at
         // a central.
-        let (located_number, mut inviter_host) = node.with(|node| node.codes.take_located()).await?;
+        let (located_number, mut inviter_host) = call.node.with(|node| node.codes.take_located()).await?;
         // A try that has received an offer goes on, even if the code has ended meanwhile.
         if join_try.offer.is_none() && located_number != Some(code.number) {
-            match find_code(node, code.number, self.host, deadline, progress_sender).await {
+            match find_code(call.node, code.number, self.host, deadline, call.progress).await {
                 Ok(found) => inviter_host = found,
                 Err(failure) => {
-                    delete_try(node, &code).await?;
+                    delete_try(call.node, &code).await?;
                     return Err(failure);
                 }
             }
         }
         join_try.central = trial.address().await?;
-        let session = sign_in(node, self.account, progress_sender).await?;
+        let session = sign_in(call.node, self.account, call.progress).await?;
         let is_direct = inviter_host.is_some();
         let offer = match inviter_host {
             Some(host) => {
                 // The search may have used up the time, and then the routers would be blamed.
                 let deadline = Instant::now() + Duration::from_millis(self.timeout_ms);
-                join_directly(node, &code, &join_try, host, deadline, progress_sender).await
+                join_directly(call.node, &code, &join_try, host, deadline, call.progress).await
             }
-            None => join_at_central(node, &code, join_try, &trial, deadline, progress_sender).await,
+            None => join_at_central(call.node, &code, join_try, &trial, deadline, call.progress).await,
         };
         let joined = match offer {
             Ok(offer) if giving_back::is_offer(&offer) => {
-                take_albums_back(node, user_id(&offer.by.root), progress_sender).await
+                take_albums_back(call.node, user_id(&offer.by.root), call.progress).await
             }
             Ok(offer) => {
                 let id = offer.id;
-                let joined = enter_offered_album(node, offer, session.clone()).await;
+                let joined = enter_offered_album(call.node, offer, session.clone()).await;
 
                 // No central tells the other members of this device, and they have to find it also while the inviter is away.
                 if is_direct && joined.is_ok() {
-                    node.enqueue(move |node| node::swarm::write_first_op(node, id));
+                    call.node.enqueue(move |node| node::swarm::write_first_op(node, id));
                 }
                 joined.map(JoinReply::Joined)
             }

@@ -56,7 +56,6 @@ pub enum EditKind {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EditPhotos {
-    pub album: Option<String>,
     pub which: ImageChoice,
     pub recipe: String,
     pub new_name: Option<String>,
@@ -189,9 +188,9 @@ pub(crate) enum Attention {
 impl EditPhotos {
     /// Whoever edits one of several rival edits by its name chooses its crop. The result has the boxes of all, and this says if it
     /// shows what another has cropped away.
-    fn uncovered_by_rival(&self, node: &Snapshot) -> Option<UncoveredPhoto> {
+    fn uncovered_by_rival(&self, album_label: Option<&str>, node: &Snapshot) -> Option<UncoveredPhoto> {
         let [name] = &self.which.names[..] else { return None };
-        let album = node.album(self.album.as_deref()).ok().filter(|_| self.kind == EditKind::Show)?;
+        let album = node.album(album_label).ok().filter(|_| self.kind == EditKind::Show)?;
         let rival = image_named(album, name).ok()?.image.hash;
 
         let (stacks, edits) = (node::stacks::current(node, album), Edits::of(album));
@@ -241,25 +240,26 @@ impl Command for EditPhotos {
     const NAME: &str = "edit-photos";
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> =
-        Reveals::CutParts(|request, node| Ok(Vec::from_iter(request.uncovered_by_rival(node))));
+        Reveals::CutParts(|request, label, node| Ok(Vec::from_iter(request.uncovered_by_rival(label, node))));
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select, harmless);
     completes_names_in!(which.names);
     changes_album!();
 
+    type Scope = OfAlbum;
     type Reply = FilterReply;
 
     fn typed_file(&self) -> Option<TypedFile> {
-        TypedFile::entry(&self.album, self.new_name.as_ref())
+        TypedFile::entry(self.new_name.as_ref())
     }
 
-    async fn run(mut self, node: &Handle, progress_sender: &ProgressSender) -> Result<Self::Reply> {
-        let id = require_right_to_add(node, self.album.clone()).await?;
+    async fn run(mut self, mut call: Call<'_>) -> Result<Self::Reply> {
+        let id = require_right_to_add(call.node, call.album.clone()).await?;
         // The current album may change while this command runs.
-        self.album = Some(id.hex());
+        call.album = Some(id.hex());
 
         let single_name = match &self.which.names[..] {
-            [name] if means_one_image(node, self.album.as_deref(), name).await? => Some(name.clone()),
+            [name] if means_one_image(call.node, call.album.as_deref(), name).await? => Some(name.clone()),
             _ => None,
         };
         let attention = match single_name {
@@ -270,25 +270,30 @@ impl Command for EditPhotos {
 
         if attention == Attention::One {
             let request = self.clone();
-            if node.read_snapshot(move |node| request.uncovered_by_rival(node)).await?.is_some() {
+            if call
+                .node
+                .read_snapshot(move |node| request.uncovered_by_rival(call.album.as_deref(), node))
+                .await?
+                .is_some()
+            {
                 self.overruling = Overruling::Rivals;
             }
         }
 
         let wording = self.wording;
         let looks_for_person = ["background", "backdrop"].iter().any(|filter| self.recipe.contains(filter));
-        let mut report = Box::pin(self.edit(node, id, attention, progress_sender)).await?;
+        let mut report = Box::pin(self.edit(call.node, id, attention, call.progress)).await?;
         if looks_for_person && wording == Wording::Typed {
-            report.remarks.nobody = sources_without_person(node, id, &report.made, progress_sender).await;
+            report.remarks.nobody = sources_without_person(call.node, id, &report.made, call.progress).await;
         }
 
         // Only the list can say that the work was stopped.
-        let was_stopped = report.left > 0 && progress_sender.is_closed();
+        let was_stopped = report.left > 0 && call.progress.is_closed();
         let Some(name) = single_name.filter(|_| !was_stopped) else {
             return report.into_result(wording).map(FilterReply::Many);
         };
 
-        reply_for_one(node, id, name, report).await.map(FilterReply::One)
+        reply_for_one(call.node, id, name, report).await.map(FilterReply::One)
     }
 }
 
