@@ -349,7 +349,7 @@ fn median(mut work: impl FnMut()) -> Duration {
 }
 
 fn add(control: &Path, name: &str) {
-    let hash = blake3::hash(name.as_bytes()).to_hex().to_string();
+    let hash = blake3::hash(name.as_bytes()).to_hex().parse().unwrap();
     ask(control, AddClassic { name: name.into(), hash, size: 1000 }.in_current_album().into());
 }
 

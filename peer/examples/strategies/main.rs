@@ -176,9 +176,12 @@ fn edits(all: &[Peer], watches: &[Receiver<Instant>], numbers: std::ops::Range<u
     let count = numbers.len();
     for number in numbers {
         let name = format!("image-{number:05}.jpg");
-        let add =
-            AddClassic { hash: blake3::hash(name.as_bytes()).to_hex().to_string(), name, size: 1_000_000 }
-                .in_current_album();
+        let add = AddClassic {
+            hash: blake3::hash(name.as_bytes()).to_hex().parse().unwrap(),
+            name,
+            size: 1_000_000,
+        }
+        .in_current_album();
         all[0].ask(add.into());
     }
     let heard = watches.iter().map(|watch| {

@@ -88,7 +88,7 @@ async fn follow(
         }
         told = troubles;
         // The album may be renamed, or another become the current one.
-        round.album = Some(followed.album_id.clone());
+        round.album = Some(followed.album_id.into());
         round.is_first = false;
         sleep(start.elapsed().min(REST_MAX)).await;
 

@@ -24,9 +24,10 @@ use cli::ui::help;
 use cli::ui::help::HelpPages;
 use cli::ui::{Ui, clean, quote_if_needed};
 use cli::{DoorTask, PromptCommand};
+use node::ids::AlbumLabel;
 
 /// The request for the next page of a list, with the `--album` and the typed line of that list.
-pub(crate) type NextPage = (Request, Option<String>, ParsedLine);
+pub(crate) type NextPage = (Request, Option<AlbumLabel>, ParsedLine);
 
 /// Where a line comes from.
 #[derive(Clone, Copy)]

@@ -12,6 +12,7 @@
 use std::time::Instant;
 
 use cli::api::Command as _;
+use node::ids::AlbumLabel;
 use tokio_util::sync::CancellationToken;
 
 use super::interrupt::Interrupt;
@@ -134,7 +135,7 @@ pub(crate) fn sync_request(task: &DoorTask) -> Option<Request> {
             return Some(cli::api::SendToVaults {}.into());
         }
         DoorTask::Ask(request) | DoorTask::AddVault { request, .. } if request.changes() => {
-            request.changed_album().map(str::to_owned)
+            request.changed_album().map(AlbumLabel::from)
         }
         DoorTask::Browse(sheet) => sheet.album.clone(),
         // `None` is the current album. Joining an album makes it that.

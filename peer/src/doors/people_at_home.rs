@@ -65,7 +65,8 @@ async fn carry_out(
         }
         HouseholdAction::Add { name, also } => {
             // Never the current album, which may be the user's own camera.
-            let albums: Vec<String> = invocation.flags.album.iter().cloned().chain(also).collect();
+            let albums: Vec<String> =
+                invocation.flags.album.iter().map(ToString::to_string).chain(also).collect();
             for album in &albums {
                 if !may_let_in(album, &host.control, ui).await? {
                     return Ok(None);
@@ -123,7 +124,7 @@ async fn remove(
 
 /// Puts the node's questions about a new member to the user. Returns whether all got a yes.
 async fn may_let_in(album: &str, control: &Control, ui: &Ui) -> Result<bool> {
-    let mut request = BeforeLettingIn {}.in_album(Some(album.to_owned())).into();
+    let mut request = BeforeLettingIn {}.in_album(Some(album.into())).into();
 
     match Box::pin(question::ask_and_confirm(&mut request, control, ui, &CancellationToken::new())).await {
         Ok(_) => Ok(true),

@@ -8,6 +8,7 @@ use std::collections::{BTreeMap, BTreeSet};
 use cli::api::Command as _;
 use cli::api::{Images, NameRecipes, NamedRecipes, Reply};
 use cli::control::Control;
+use node::ids::AlbumLabel;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
 use serde_json::Value;
@@ -51,10 +52,10 @@ async fn name_images(json: String, control: &Control) -> Option<String> {
     }
     let mut answer: Value = serde_json::from_str(&json).ok()?;
 
-    let mut recipes_by_album: BTreeMap<Option<String>, BTreeSet<String>> = BTreeMap::new();
+    let mut recipes_by_album: BTreeMap<Option<AlbumLabel>, BTreeSet<String>> = BTreeMap::new();
     visit_recipes(&mut answer, "", None, &mut |album, recipe| {
         if recipe.contains(STEP) {
-            recipes_by_album.entry(album.map(str::to_owned)).or_default().insert(recipe.clone());
+            recipes_by_album.entry(album.map(AlbumLabel::from)).or_default().insert(recipe.clone());
         }
     });
 

@@ -19,6 +19,7 @@ use cli::names::Spelling;
 use cli::resolver::RefusedLine;
 use cli::ui::Ui;
 use cli::{DoorTask, GlobalFlags, PromptCommand, ShellCommand};
+use node::ids::AlbumLabel;
 
 /// How long a node may take to start if it is needed only for a hint.
 const START_WAIT: Duration = Duration::from_secs(30);
@@ -29,7 +30,7 @@ pub(crate) struct Place<'a> {
     /// The connection to the node, if the door has one.
     pub control: Option<Control>,
     /// The album of a line that names none. `None` is the current one.
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
 }
 
 impl<'a> Place<'a> {

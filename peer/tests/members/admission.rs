@@ -123,7 +123,8 @@ fn an_owner_who_follows_a_contributor_is_asked_about_her_trash() {
     });
 
     // The request after a yes to the first question.
-    let follow = EnterAlbum { consent: Consent::All, may_return: true, ..EnterAlbum::new(&successor) };
+    let follow =
+        EnterAlbum { consent: Consent::All, may_return: true, ..EnterAlbum::new(successor.as_str()) };
     let refusal = peers[0].control().ask(follow.into()).unwrap_err();
     assert!(refusal.as_ref().is_some_and(|it| it.contains("the photos in the trash")), "{refusal:?}");
     let is_followed = || alice.json(&["enter-album", "trip"])["album_id"] == successor;

@@ -91,7 +91,7 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
     assert!(refusal.code != 0 && refusal.err.contains("a user owns at most 256 albums"), "{refusal:?}");
     let shared = &albums[..200];
     for name in shared {
-        bob.ask(EnterAlbum::new(name).into()).unwrap();
+        bob.ask(EnterAlbum::new(name.as_str()).into()).unwrap();
     }
     peers.into_iter().for_each(Up::kill);
 
@@ -104,11 +104,12 @@ fn two_hundred_albums_with_one_friend_are_live_and_one_too_many_is_refused() {
     let (alice, bob) = (peers[0].control(), peers[1].control());
     wait_for("a link", || (alice.status().peers + bob.status().peers == 2).then_some(()));
     for name in shared {
-        let (album, hash) = (Some(name.clone()), blake3::hash(name.as_bytes()).to_hex().to_string());
+        let (album, hash) =
+            (Some(name.as_str().into()), blake3::hash(name.as_bytes()).to_hex().parse().unwrap());
         let add = cli::api::AddClassic { name: "a".to_owned(), hash, size: 7 }.in_album(album.clone());
         alice.ask(add.into()).unwrap();
         wait_for(name, || {
-            let list = bob.get(GetImages { ..GetImages::default() }.in_album(album.clone()));
+            let list = bob.get(GetImages::default().in_album(album.clone()));
             (list.images.len() == 1).then_some(())
         });
     }

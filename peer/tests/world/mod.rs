@@ -92,7 +92,7 @@ impl Control {
     pub(crate) fn add(&self, name: &str) -> Result<(), Option<String>> {
         let add = AddClassic {
             name: name.to_owned(),
-            hash: blake3::hash(name.as_bytes()).to_hex().to_string(),
+            hash: blake3::hash(name.as_bytes()).to_hex().parse().unwrap(),
             size: 7,
         }
         .in_current_album();

@@ -11,6 +11,7 @@ pub use crdt::fact::{Fact, Role};
 pub use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 pub use engine::EditError;
 pub use messages::{Cause, Code, Failure, Reason, Secret};
+pub use node::ids::{AlbumLabel, Hex};
 pub use node::images::view::{ImageEntry, Rating, image_named};
 pub use node::run::{Durable, Handle, Node, Origin, Snapshot, Wish, clock_ms, rfc3339};
 pub use node::storage::blobs::blocking;

@@ -2,6 +2,7 @@
 //! (`Command::REVEALS`), and the node carries such a request out only with consent.
 
 use crdt::id::{AlbumId, BlobHash};
+use node::ids::AlbumLabel;
 use node::run::Snapshot;
 use serde::{Deserialize, Serialize};
 
@@ -15,7 +16,7 @@ pub enum Reveals<R> {
     CutParts(fn(&R, Option<&str>, &Snapshot) -> Result<Vec<UncoveredPhoto>>),
     /// It lets others see an album, and so also what phones send there later. The function says which album, or `None` if these
     /// arguments share nothing new (`phones/feeders.rs`). Members also see what only other albums hide of its photos.
-    Album(fn(&R, Option<String>) -> Option<SharedAlbum>),
+    Album(fn(&R, Option<AlbumLabel>) -> Option<SharedAlbum>),
     /// It carries out another request, which declares that itself.
     AsInnerRequest,
 }
@@ -23,13 +24,13 @@ pub enum Reveals<R> {
 /// The album that a request lets others see.
 pub enum SharedAlbum {
     /// `None` is the current album.
-    Named(Option<String>),
+    Named(Option<AlbumLabel>),
     /// The same for a new link or a TV.
-    ForOutsiders(Option<String>),
+    ForOutsiders(Option<AlbumLabel>),
     /// That of the published link with this id.
     OfLink(String),
     /// The one to which a new phone is to add, whoever sees it already.
-    ForNewPhone(String),
+    ForNewPhone(AlbumLabel),
     /// The one to which the connection with this id is to add, whoever sees it by now.
     OfConnection(String),
 }
@@ -37,11 +38,11 @@ pub enum SharedAlbum {
 /// The originals that a request gives to somebody, besides those that every new member gets.
 pub enum GivenOriginals {
     /// Those of this album, by a new link.
-    ByNewLink(Option<String>),
+    ByNewLink(Option<AlbumLabel>),
     /// Those that the published link with this id shows.
     ByLink(String),
     /// Those in the trash of this album, which a new curator can restore.
-    InTrash(Option<String>),
+    InTrash(Option<AlbumLabel>),
 }
 
 /// A photo of which more would be seen than its edit shows.
@@ -89,7 +90,7 @@ pub enum Revealed<'a> {
 type FindUncovered<'a> = Box<dyn FnOnce(&Snapshot) -> Result<Vec<UncoveredPhoto>> + 'a>;
 
 impl<R> Reveals<R> {
-    pub(crate) fn by(self, request: &R, album: Option<String>) -> Revealed<'_> {
+    pub(crate) fn by(self, request: &R, album: Option<AlbumLabel>) -> Revealed<'_> {
         match self {
             Reveals::CutParts(find) => {
                 Revealed::CutParts(Box::new(move |node| find(request, album.as_deref(), node)))

@@ -71,6 +71,7 @@ pub mod feature;
 pub mod file_check;
 pub mod health;
 pub mod household;
+pub mod ids;
 pub mod images;
 pub mod integrity;
 pub mod invitations;

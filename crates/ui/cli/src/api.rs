@@ -4,6 +4,7 @@
 
 // `Failure` and `Code`, `Notice` and `News`, `Progress`, and what carries a request and its reply: `RequestLine` and `Answer`.
 pub use messages::*;
+pub use node::ids::{AlbumLabel, Hex};
 
 // Parts of replies that the node fills in.
 pub use album_import::FailedFile;

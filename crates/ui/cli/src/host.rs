@@ -7,6 +7,7 @@
 use std::time::{Duration, Instant};
 
 use crate::api::Command as _;
+use node::ids::AlbumLabel;
 use tokio_util::task::AbortOnDropHandle;
 use vault_sync::HasVaults as _;
 
@@ -167,7 +168,13 @@ impl Host {
 
     /// Before a single command. A node of this process has only just started, so it first takes in the changes of the members that
     /// it can reach. The user is told if the album may be out of date. `album` is what `--album` names.
-    pub async fn take_in_changes(&self, task: &DoorTask, line: &ParsedLine, album: Option<String>, ui: &Ui) {
+    pub async fn take_in_changes(
+        &self,
+        task: &DoorTask,
+        line: &ParsedLine,
+        album: Option<AlbumLabel>,
+        ui: &Ui,
+    ) {
         let Some(running) = self.own_node.as_ref().filter(|_| task.needs_first_sync()) else { return };
 
         let is_edit = !matches!(task, DoorTask::Ask(request) if request.only_looks());
@@ -177,7 +184,7 @@ impl Host {
     }
 
     /// As [`Host::take_in_changes`], before a line of a script. Later lines may read and edit any album.
-    pub async fn take_in_all_changes(&self, line: &ParsedLine, album: Option<String>, ui: &Ui) {
+    pub async fn take_in_all_changes(&self, line: &ParsedLine, album: Option<AlbumLabel>, ui: &Ui) {
         if let Some(running) = &self.own_node {
             let sync =
                 FirstSync { album, is_one_album: false, is_edit: true, is_about_album: is_about_album(line) };

@@ -17,8 +17,10 @@ use axum::body::{Body, Bytes};
 use cli::api::Command as _;
 use codec::clip::GifWriter;
 use codec::{ClipError, ClipWriter};
+use crdt::id::BlobHash;
 use deflicker::SteadyFrames;
 use filters::{ClipFilter, Raster, Recipe};
+use node::ids::Hex;
 use parking_lot::Mutex;
 use tokio::sync::{Semaphore, mpsc};
 
@@ -53,15 +55,14 @@ impl Clips {
         &self,
         node: &NodeConnection,
         album: &str,
-        hash: &str,
+        hash: Hex<BlobHash>,
         steps: Option<TriedSteps>,
         turn: u16,
     ) -> Option<Body> {
         let permit = self.permits.clone().try_acquire_owned().ok()?;
         let has_recipe = steps.is_some();
         // The node (the running peer) says where the image's file is.
-        let request =
-            PictureOf { hash: hash.to_owned(), whole: true, steps }.in_album(Some(album.to_owned()));
+        let request = PictureOf { hash, whole: true, steps }.in_album(Some(album.into()));
         let shown: ShownImage = node.ask(request).await.ok()?;
         // The clip itself is not here, only its preview, which is a still picture.
         if shown.image.preview {

@@ -4,10 +4,11 @@
 use axum::Extension;
 use axum::body::Body;
 use axum::extract::State;
+use node::ids::AlbumLabel;
 use serde::Deserialize;
 
 use super::away::only_at_home;
-use super::in_album::InAlbum;
+use super::in_album::PageAlbum;
 use super::json_body::read_json;
 use super::progress::{Reporter, answer_with_progress};
 use super::responses::{Answer, Outcome};
@@ -28,13 +29,13 @@ struct SentCommand {
 pub(crate) async fn handle_command(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
-    album: Result<InAlbum, Answer>,
+    album: Result<PageAlbum, Answer>,
     body: Body,
 ) -> Outcome {
     // It waits and is not refused: most commands only look, and a page sends several of them at once.
     let permit = gallery.change_permits.clone().acquire_owned().await;
     let sent: SentCommand = read_json(body).await?;
-    let album = album.ok().map(|InAlbum(id)| id);
+    let album = album.ok().map(|PageAlbum(id)| id);
     let work = |reporter: Reporter| async move {
         let _permit = permit;
         sent.run(&gallery, &browser, album, &reporter).await
@@ -47,7 +48,7 @@ impl SentCommand {
         self,
         gallery: &Gallery,
         browser: &Browser,
-        album: Option<String>,
+        album: Option<AlbumLabel>,
         reporter: &Reporter,
     ) -> Result<PageAnswer> {
         let SentCommand { command, fields, images, agreed } = self;

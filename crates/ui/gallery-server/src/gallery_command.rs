@@ -6,6 +6,7 @@ use std::time::Duration;
 
 use cli::api::Command as _;
 use cli::api::InAlbum;
+use node::ids::AlbumLabel;
 use tokio::time::{Instant, sleep, sleep_until};
 
 use crate::entrances::{Records, Server};
@@ -38,7 +39,7 @@ pub enum Ending {
 /// Prints a link to an album, or to the current one if there is any. Serves until `stop_signal` comes or a phone's time is over.
 pub async fn run_server(
     settings: &Settings,
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     flags: &Gallery,
     ui: &Ui,
     mut stop_signal: Signals,
@@ -117,7 +118,7 @@ async fn link_to_album(
         Err(failure) => return Err(failure),
     };
     let wish = wish.clone();
-    Ok((run_blocking(move || make_link(&wish, id, holder)).await??, name))
+    Ok((run_blocking(move || make_link(&wish, id.map(AlbumLabel::from), holder)).await??, name))
 }
 
 /// Tells what becomes of a phone's link. It completes when nobody has opened the link, or the time in `lasts` is over.

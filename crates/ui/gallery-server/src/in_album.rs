@@ -5,6 +5,7 @@ use std::sync::Arc;
 
 use axum::extract::{FromRequestParts, Request};
 use axum::http::request::Parts;
+use node::ids::AlbumLabel;
 
 use super::Gallery;
 use super::responses::{Answer, failure_response};
@@ -13,9 +14,9 @@ use crdt::id::AlbumId;
 
 /// The id of a request's album, in hex; for `albums/all/` the label of all albums.
 #[derive(Debug, Clone)]
-pub(crate) struct InAlbum(pub String);
+pub(crate) struct PageAlbum(pub AlbumLabel);
 
-impl FromRequestParts<Arc<Gallery>> for InAlbum {
+impl FromRequestParts<Arc<Gallery>> for PageAlbum {
     type Rejection = Answer;
 
     async fn from_request_parts(parts: &mut Parts, _gallery: &Arc<Gallery>) -> Result<Self, Answer> {
@@ -30,11 +31,11 @@ impl FromRequestParts<Arc<Gallery>> for InAlbum {
 pub(crate) fn take_from_address(request: &mut Request, prefix: &str) {
     let split = |address: &str| {
         let (id, rest) = address.strip_prefix(prefix)?.strip_prefix("albums/")?.split_once('/')?;
-        let label = if id == "all" { ALL_ALBUMS.to_owned() } else { AlbumId::from_hex(id)?.hex() };
+        let label = if id == "all" { ALL_ALBUMS.into() } else { AlbumId::from_hex(id)?.into() };
         Some((label, format!("{prefix}{rest}").parse().ok()?))
     };
     if let Some((label, uri)) = request.uri().path_and_query().and_then(|address| split(address.as_str())) {
-        request.extensions_mut().insert(InAlbum(label));
+        request.extensions_mut().insert(PageAlbum(label));
         *request.uri_mut() = uri;
     }
 }

@@ -4,11 +4,13 @@
 use std::collections::{BTreeMap, HashMap, HashSet};
 
 use axum::body::Bytes;
+use crdt::id::BlobHash;
+use node::ids::Hex;
 
 use super::pictures::Size;
 
 /// An image's hash, the size of the picture, and the degrees by which it is turned.
-pub(crate) type Key = (String, Size, u16);
+pub(crate) type Key = (Hex<BlobHash>, Size, u16);
 
 #[derive(Default)]
 pub(crate) struct Cache {
@@ -20,7 +22,7 @@ pub(crate) struct Cache {
     /// The same pictures by the time of their last use.
     by_last_use: BTreeMap<u64, Key>,
     /// The hashes of the images whose previews are known to be renewed.
-    renewed: HashSet<String>,
+    renewed: HashSet<Hex<BlobHash>>,
 }
 
 struct CachedPicture {
@@ -39,9 +41,9 @@ impl Cache {
     }
 
     /// Drops the pictures of an image.
-    pub(crate) fn forget(&mut self, hash: &str) {
+    pub(crate) fn forget(&mut self, hash: Hex<BlobHash>) {
         let sizes = [Size::Small, Size::Large, Size::Zoomed, Size::Television];
-        let keys = [0, 90, 180, 270].map(|turn| sizes.map(|size| (hash.to_owned(), size, turn)));
+        let keys = [0, 90, 180, 270].map(|turn| sizes.map(|size| (hash, size, turn)));
         for key in keys.as_flattened() {
             if let Some(picture) = self.pictures.remove(key) {
                 self.by_last_use.remove(&picture.last_use);
@@ -51,8 +53,8 @@ impl Cache {
     }
 
     /// Drops the pictures that were made of an image before its preview was renewed.
-    pub(crate) fn note_renewed(&mut self, hash: &str) {
-        if self.renewed.insert(hash.to_owned()) {
+    pub(crate) fn note_renewed(&mut self, hash: Hex<BlobHash>) {
+        if self.renewed.insert(hash) {
             self.forget(hash);
         }
     }
@@ -82,7 +84,7 @@ mod tests {
     /// Pictures used last stay in the cache, and it never exceeds its size.
     #[test]
     fn the_longest_unused_goes_first() {
-        let key = |name: &str| (name.to_owned(), Size::Small, 0);
+        let key = |name: &str| (Hex(BlobHash(blake3::hash(name.as_bytes()).into())), Size::Small, 0);
         let picture = |len| Bytes::from(vec![0; len]);
         let mut cache = Cache::default();
         for name in ["a", "b", "c"] {

@@ -15,14 +15,17 @@
 //!
 //! `pictures/` makes the JPEGs, and `clips.rs` the GIFs.
 
+use crate::stored_files::PathHash;
 use axum::body::Body;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query, State};
 use axum::http::{HeaderMap, StatusCode, header};
 use cli::api::Command as _;
+use crdt::id::BlobHash;
+use node::ids::Hex;
 use serde::Deserialize;
 
-use super::in_album::InAlbum;
+use super::in_album::PageAlbum;
 use super::limits::{FILTERED_SIDE_MIN, PICTURE_SIDE_MAX};
 use super::pictures::{Jpeg, Size};
 use super::responses::{Outcome, response, set_header, usage_failure};
@@ -53,8 +56,8 @@ pub(crate) struct FilteredQuery {
 
 pub(crate) async fn send_filtered_picture(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
-    Path(hash): Path<String>,
+    PageAlbum(album): PageAlbum,
+    PathHash(hash): PathHash,
     query: Result<Query<FilteredQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Outcome {
@@ -65,10 +68,10 @@ pub(crate) async fn send_filtered_picture(
     }
     let Gallery { node, pictures, clips, .. } = &*gallery;
     let steps = TriedSteps { recipe, own_boxes };
-    let image = turned(pictures.find(node, &album, &hash).await?, turn);
+    let image = turned(pictures.find(node, &album, hash).await?, turn);
     if plays_clip
         && may_move(&image)
-        && let Some(gif) = clips.stream_gif(node, &album, &hash, Some(steps.clone()), image.turn).await
+        && let Some(gif) = clips.stream_gif(node, &album, hash, Some(steps.clone()), image.turn).await
     {
         return Ok(response("image/gif", gif));
     }
@@ -94,8 +97,8 @@ async fn send_filtered(
 /// Sends some rows of the picture that a stage has made, from the row `first` on. The running peer has encoded them as a JPEG.
 pub(crate) async fn send_stage_rows(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
-    Path((hash, first)): Path<(String, u32)>,
+    PageAlbum(album): PageAlbum,
+    Path((hash, first)): Path<(Hex<BlobHash>, u32)>,
 ) -> Outcome {
     let strip = gallery.node.ask(StageRows { hash, first }.in_album(Some(album))).await?;
     let no_picture = || Failure::new(Code::Internal, "the rows are no picture", "please report this");
@@ -104,14 +107,14 @@ pub(crate) async fn send_stage_rows(
 
 pub(crate) async fn send_small_picture(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
-    Path(hash): Path<String>,
+    PageAlbum(album): PageAlbum,
+    PathHash(hash): PathHash,
     query: Result<Query<PictureQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Outcome {
     let Query(query) = query.unwrap_or_default();
     let covering = if query.exact { Covering::Refused } else { Covering::ByEdit };
-    send_picture(&gallery, &album, &hash, Size::Small, query.turn, covering, &headers).await
+    send_picture(&gallery, &album, hash, Size::Small, query.turn, covering, &headers).await
 }
 
 /// The query of `small/…` and `large/…`.
@@ -146,8 +149,8 @@ enum Covering {
 
 pub(crate) async fn send_large_picture(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
-    Path(hash): Path<String>,
+    PageAlbum(album): PageAlbum,
+    PathHash(hash): PathHash,
     query: Result<Query<PictureQuery>, QueryRejection>,
     headers: HeaderMap,
 ) -> Outcome {
@@ -159,13 +162,13 @@ pub(crate) async fn send_large_picture(
         _ => Covering::None,
     };
     let size = if query.side > PICTURE_SIDE_MAX { Size::Zoomed } else { Size::Large };
-    send_picture(&gallery, &album, &hash, size, query.turn, covering, &headers).await
+    send_picture(&gallery, &album, hash, size, query.turn, covering, &headers).await
 }
 
 async fn send_picture(
     gallery: &Gallery,
     album: &str,
-    hash: &str,
+    hash: Hex<BlobHash>,
     size: Size,
     turn: Option<u16>,
     covering: Covering,
@@ -190,7 +193,7 @@ async fn send_picture(
     }
     if size != Size::Small
         && may_move(&image)
-        && let Some(gif) = clips.stream_gif(node, album, &image.hash, None, image.turn).await
+        && let Some(gif) = clips.stream_gif(node, album, image.hash, None, image.turn).await
     {
         return Ok(response("image/gif", gif));
     }
@@ -201,7 +204,7 @@ async fn send_picture(
 pub(crate) async fn send_still_picture(
     gallery: &Gallery,
     album: &str,
-    hash: &str,
+    hash: Hex<BlobHash>,
     size: Size,
     turn: Option<u16>,
     headers: &HeaderMap,

@@ -3,14 +3,16 @@
 //! A handler turns its HTTP request into a request to the node (the running peer), and returns the reply in the form that
 //! `--json` prints. `routes.rs` has their addresses.
 
+use crate::stored_files::PathHash;
 use axum::Extension;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{Path, Query, State};
 use cli::api::Command as _;
+use node::ids::AlbumLabel;
 use serde::{Deserialize, Serialize};
 
 use super::GalleryState;
-use super::in_album::InAlbum;
+use super::in_album::PageAlbum;
 use super::limits::PAGE_IMAGES_MAX;
 use super::people_at_home::PersonAtHome;
 use super::responses::{Answer, Outcome, detailed_response, json_response, object_response, refuse_query};
@@ -44,7 +46,7 @@ pub(crate) struct ImagesQuery {
 
 pub(crate) async fn list_images(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     query: Result<Query<ImagesQuery>, QueryRejection>,
 ) -> Answer {
     let query = match query {
@@ -72,14 +74,14 @@ pub(crate) async fn list_images(
 
 pub(crate) async fn show_image(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
-    Path(hash): Path<String>,
+    PageAlbum(album): PageAlbum,
+    PathHash(hash): PathHash,
 ) -> Answer {
     let album = Some(album);
     json_response(gallery.node.ask(Details { hash, guest: None }.in_album(album)).await)
 }
 
-pub(crate) async fn list_members(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Answer {
+pub(crate) async fn list_members(State(gallery): GalleryState, PageAlbum(album): PageAlbum) -> Answer {
     let album = Some(album);
     json_response(gallery.node.ask(Members {}.in_album(album)).await)
 }
@@ -92,13 +94,13 @@ pub(crate) async fn list_successions(State(gallery): GalleryState) -> Answer {
 pub(crate) async fn show_home(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
-    start_album: Result<InAlbum, Answer>,
+    start_album: Result<PageAlbum, Answer>,
 ) -> Outcome {
     #[derive(Serialize)]
     struct HomeAnswer<'a> {
         #[serde(flatten)]
         cards: AlbumCards,
-        start_album: Option<String>,
+        start_album: Option<AlbumLabel>,
         start_is_named: bool,
         /// Whether the browser is on this machine.
         local: bool,
@@ -110,8 +112,9 @@ pub(crate) async fn show_home(
     }
     let cards = gallery.node.ask(HomeAlbums {}).await?;
     // The user may have quit it since.
-    let start_album = start_album.ok().map(|InAlbum(id)| id);
-    let start_album = start_album.filter(|id| cards.albums.iter().any(|album| album.id == *id));
+    let start_album = start_album.ok().map(|PageAlbum(id)| id);
+    let start_album =
+        start_album.filter(|id| cards.albums.iter().any(|album| AlbumLabel::from(album.id) == *id));
     let word = &gallery.guard.word;
     let local = browser.access() >= Access::Local;
     let person = PersonAtHome::of(gallery.node.settings(), &browser);
@@ -130,7 +133,7 @@ pub(crate) async fn show_home(
 }
 
 /// What the user may do in the album (their standing), and what else the page needs to make changes.
-pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Outcome {
+pub(crate) async fn show_standing(State(gallery): GalleryState, PageAlbum(album): PageAlbum) -> Outcome {
     #[derive(Serialize)]
     struct StandingAnswer<'a> {
         #[serde(flatten)]
@@ -146,7 +149,7 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
     }
 
     let successions = gallery.node.ask(Successions {}).await;
-    let followed = successions.ok().and_then(|mut known| known.followed.remove(&album));
+    let followed = successions.ok().and_then(|mut known| known.followed.remove(&*album));
 
     let standing = gallery.node.ask(Standing {}.in_album(Some(album))).await?;
     let word = &gallery.guard.word;
@@ -157,7 +160,7 @@ pub(crate) async fn show_standing(State(gallery): GalleryState, InAlbum(album): 
 
 /// The state of the album's stage, where members vote on filters for a picture, and this machine's time. The deadlines of votes
 /// are in this machine's time, which may differ from a phone's clock.
-pub(crate) async fn show_stage(State(gallery): GalleryState, InAlbum(album): InAlbum) -> Outcome {
+pub(crate) async fn show_stage(State(gallery): GalleryState, PageAlbum(album): PageAlbum) -> Outcome {
     let look = Stage { act: StageAct::Look, wording: Wording::Typed }.in_album(Some(album));
     let stage = gallery.node.ask(look).await?;
     let mut keys = keys_for_browser(&Reply::new(stage), Detail::Full)?;
@@ -177,7 +180,7 @@ pub(crate) struct TrashQuery {
 
 pub(crate) async fn list_trash(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     query: Result<Query<TrashQuery>, QueryRejection>,
 ) -> Answer {
     let Ok(Query(TrashQuery { offset })) = query else {

@@ -4,10 +4,15 @@
 use std::fs::File;
 use std::ops::Range;
 
+use crate::responses::{Answer, failure_response};
 use axum::body::Bytes;
+use axum::extract::FromRequestParts;
+use axum::http::request::Parts;
 use cli::api::Command as _;
 use codec::FilmChanges;
+use crdt::id::BlobHash;
 use metadata::NameMask;
+use node::ids::Hex;
 
 use super::node_connection::NodeConnection;
 use cli::api::{CheckedRange, Code, Failure, FindFiles, ReadRange, Result, StoredFile, StoredFiles};
@@ -16,29 +21,54 @@ use cli::host::run_blocking;
 /// How often a range is asked for. A download's file is renamed when it is complete, perhaps just before it is read.
 const READ_TRIES: usize = 3;
 
+/// The hash with which a request's address ends. Any other text there names an image that the album does not have.
+pub(crate) struct PathHash(pub Hex<BlobHash>);
+
+impl<S: Send + Sync> FromRequestParts<S> for PathHash {
+    type Rejection = Answer;
+
+    async fn from_request_parts(parts: &mut Parts, state: &S) -> std::result::Result<Self, Answer> {
+        let path = axum::extract::Path::from_request_parts(parts, state).await;
+        path.map(|hash| PathHash(hash.0)).map_err(|_| failure_response(not_in_album()))
+    }
+}
+
 /// What the album says of an image's file. The image may be in the trash.
-pub(crate) async fn find(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+pub(crate) async fn find(node: &NodeConnection, album: &str, hash: Hex<BlobHash>) -> Result<StoredFile> {
     find_one(node, album, hash, false).await
 }
 
 /// As [`find`], for a picture that nobody has asked for by its file. If the photo has a box, so has the answer.
-pub(crate) async fn find_with_boxes(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+pub(crate) async fn find_with_boxes(
+    node: &NodeConnection,
+    album: &str,
+    hash: Hex<BlobHash>,
+) -> Result<StoredFile> {
     find_one(node, album, hash, true).await
 }
 
-async fn find_one(node: &NodeConnection, album: &str, hash: &str, keeps_boxes: bool) -> Result<StoredFile> {
-    let hashes = vec![hash.to_owned()];
-    let request = FindFiles { hashes, like: Vec::new(), keeps_boxes }.in_album(Some(album.to_owned()));
+async fn find_one(
+    node: &NodeConnection,
+    album: &str,
+    hash: Hex<BlobHash>,
+    keeps_boxes: bool,
+) -> Result<StoredFile> {
+    let hashes = vec![hash];
+    let request = FindFiles { hashes, like: Vec::new(), keeps_boxes }.in_album(Some(album.into()));
     let StoredFiles { mut files } = node.ask(request).await?;
     files.pop().ok_or_else(not_in_album)
 }
 
 /// As [`find`], but not in the trash.
-pub(crate) async fn find_in_album(node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+pub(crate) async fn find_in_album(
+    node: &NodeConnection,
+    album: &str,
+    hash: Hex<BlobHash>,
+) -> Result<StoredFile> {
     Some(find(node, album, hash).await?).filter(|file| !file.is_removed).ok_or_else(not_in_album)
 }
 
-fn not_in_album() -> Failure {
+pub(crate) fn not_in_album() -> Failure {
     Failure::new(Code::NotFound, "the album does not have this image any more", "somebody has removed it")
 }
 
@@ -56,7 +86,7 @@ pub(crate) fn still_kind(file: &StoredFile) -> Option<codec::UndecodedMedia> {
 pub(crate) struct RangeReader<'a> {
     node: &'a NodeConnection,
     album: &'a str,
-    hash: &'a str,
+    hash: Hex<BlobHash>,
     /// What is left to read.
     range: Range<u64>,
     mask: Option<&'a NameMask>,
@@ -64,7 +94,12 @@ pub(crate) struct RangeReader<'a> {
 }
 
 impl<'a> RangeReader<'a> {
-    pub(crate) fn new(node: &'a NodeConnection, album: &'a str, hash: &'a str, range: Range<u64>) -> Self {
+    pub(crate) fn new(
+        node: &'a NodeConnection,
+        album: &'a str,
+        hash: Hex<BlobHash>,
+        range: Range<u64>,
+    ) -> Self {
         RangeReader { node, album, hash, range, mask: None, changes: None }
     }
 
@@ -91,8 +126,7 @@ impl<'a> RangeReader<'a> {
         }
         let (offset, len) = (self.range.start, self.range.end - self.range.start);
         for _ in 0..READ_TRIES {
-            let request =
-                ReadRange { hash: self.hash.to_owned(), offset, len }.in_album(Some(self.album.to_owned()));
+            let request = ReadRange { hash: self.hash, offset, len }.in_album(Some(self.album.into()));
             let checked: CheckedRange = self.node.ask(request).await?;
             let read = move || {
                 let mut bytes = vec![0; checked.len as usize];

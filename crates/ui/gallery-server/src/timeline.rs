@@ -2,12 +2,14 @@
 
 use std::sync::Arc;
 
+use crate::stored_files::PathHash;
 use axum::extract::rejection::QueryRejection;
 use axum::extract::{FromRequestParts, Path, Query, State};
 use axum::http::request::Parts;
+use node::ids::AlbumLabel;
 use serde::Deserialize;
 
-use super::in_album::InAlbum;
+use super::in_album::PageAlbum;
 use super::limits::PAGE_TILES_MAX;
 use super::responses::{Answer, detailed_response, json_response, refuse_query};
 use super::{Gallery, GalleryState};
@@ -43,7 +45,7 @@ pub(crate) struct PageQuery {
 
 pub(crate) async fn count_months(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     ViewQuery(view): ViewQuery,
 ) -> Answer {
     json_response(gallery.node.ask(Months { album: Some(album), view }).await)
@@ -51,7 +53,7 @@ pub(crate) async fn count_months(
 
 pub(crate) async fn list_tiles(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     view: ViewQuery,
     page: Result<Query<PageQuery>, QueryRejection>,
 ) -> Answer {
@@ -69,8 +71,8 @@ pub(crate) async fn list_tiles(
 /// Answers with an empty page of tiles, whose `offset` is the position.
 pub(crate) async fn find_position(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
-    Path(hash): Path<String>,
+    PageAlbum(album): PageAlbum,
+    PathHash(hash): PathHash,
     view: ViewQuery,
 ) -> Answer {
     send_tiles(&gallery, album, view, TilesFrom::File(hash), 0).await
@@ -78,7 +80,7 @@ pub(crate) async fn find_position(
 
 async fn send_tiles(
     gallery: &Gallery,
-    album: String,
+    album: AlbumLabel,
     ViewQuery(view): ViewQuery,
     from: TilesFrom,
     limit: usize,

@@ -82,8 +82,9 @@ async fn find_albums(first: &Control, labels: &[String]) -> Result<Vec<AlbumEntr
     let mut ids = Vec::new();
     for label in labels {
         let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
-        let album: Metadata =
-            first.get(GetMetadata { select: no_images, at: None }.in_album(Some(label.clone()))).await?;
+        let album: Metadata = first
+            .get(GetMetadata { select: no_images, at: None }.in_album(Some(label.as_str().into())))
+            .await?;
         ids.push(album.album_id);
     }
 
@@ -118,9 +119,9 @@ async fn prepare(
     }
 
     for album in albums {
-        let grant = AddUser::new(&name).in_album(Some(album.album_id.clone()));
+        let grant = AddUser::new(&name).in_album(Some(album.album_id.into()));
         first.ask_at_once(Request::from(grant).agreed_to()).await?;
-        own.ask_at_once(EnterAlbum::new(&album.album_id).into()).await?;
+        own.ask_at_once(EnterAlbum::new(album.album_id).into()).await?;
     }
 
     let passed_on = first.ask_at_once(PassOnVaults { name, home: home.to_owned() }.into()).await;

@@ -246,7 +246,8 @@ impl Tools {
     }
 
     async fn locate(&self, hash: &str, whole: bool) -> Result<PictureFile> {
-        let request = PictureOf { hash: hash.to_owned(), whole, steps: None }.in_album(self.album.label());
+        let hash = hash.parse().expect("the browser has its hashes from the node");
+        let request = PictureOf { hash, whole, steps: None }.in_album(self.album.label());
         let shown: ShownImage = self.album.control.get(request).await?;
         Ok(shown.image)
     }

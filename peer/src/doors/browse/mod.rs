@@ -83,7 +83,7 @@ pub(crate) async fn run(
     let request = browser.take_page_request().expect("a new browser has no page");
     let page: SheetPage = ask_with_progress(album.page_request(&request), control, ui, stop).await?.take()?;
 
-    album.sheet.album = Some(page.album_id.clone());
+    album.sheet.album = Some(page.album_id.into());
     album.sheet.allows_missing = true;
     let user = page.user.clone();
     browser.page_arrived(request.serial, album.to_page(page, &request.scope));

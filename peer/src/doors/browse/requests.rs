@@ -15,6 +15,7 @@ use cli::api::{
 use cli::bare;
 use cli::control::Control;
 use cli::ui::{Paint, render_reply};
+use node::ids::AlbumLabel;
 use parking_lot::Mutex;
 use tokio::time::timeout;
 
@@ -41,7 +42,7 @@ impl BrowsedAlbum {
         BrowsedAlbum { control, sheet, changes: Arc::default() }
     }
 
-    pub(crate) fn label(&self) -> Option<String> {
+    pub(crate) fn label(&self) -> Option<AlbumLabel> {
         self.sheet.album.clone()
     }
 
@@ -55,7 +56,7 @@ impl BrowsedAlbum {
         match &request.scope {
             Scope::All => {}
             Scope::Search(words) => sheet.words = Some(words.clone()),
-            Scope::Stack(photo) => sheet.stack_of = Some(photo.hash.clone()),
+            Scope::Stack(photo) => sheet.stack_of = photo.hash.parse().ok(),
         }
         sheet.in_album(self.label()).into()
     }
@@ -254,14 +255,14 @@ fn to_photo(entry: ImageEntry, is_stacked: bool) -> Photo {
         None => Kind::NoFile,
     };
     Photo {
-        hash: entry.hash,
+        hash: entry.hash.hex(),
         name: entry.name,
         author: entry.author,
         taken: entry.taken,
         caption: entry.caption.flatten(),
         recipe: entry.recipe,
         kind,
-        shown_hash,
+        shown_hash: shown_hash.hex(),
         turn,
         is_here: entry.local,
         stacked_count,

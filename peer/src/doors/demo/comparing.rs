@@ -9,6 +9,8 @@ use super::settling::{PeerState, read_states};
 use super::world::list;
 use cli::api::Command as _;
 use cli::api::{Code, Export, Failure, GetImages, ImageEntry, Replica, Result};
+use crdt::id::BlobHash;
+use node::ids::Hex;
 use terminal::human;
 
 /// Compares the copies of the albums that `is_chosen` picks by their names. The peers must have settled. Returns a sentence
@@ -61,7 +63,7 @@ async fn compare_copies(
     let album = &first_copy.name;
     let first_images = shown_images(first_peer, album_id).await?;
 
-    let mut all_files = BTreeSet::new();
+    let mut all_files = BTreeSet::<Hex<BlobHash>>::new();
     for (peer, copy) in members {
         let differ_in = |what: &str| {
             let why = format!("{} and {} have different {what} of {album}", first_peer.name, peer.name);
@@ -90,7 +92,7 @@ async fn compare_copies(
 
 /// What a peer shows of the images, as far as it must be the same on all peers.
 async fn shown_images(peer: &Peer, album_id: &str) -> Result<Vec<impl PartialEq + use<>>> {
-    let request = GetImages { ..GetImages::default() }.in_album(Some(album_id.to_owned()));
+    let request = GetImages::default().in_album(Some(album_id.into()));
     let images = peer.get(request).await?.images;
 
     let shared_parts = |image: ImageEntry| {
@@ -110,7 +112,7 @@ async fn check_files(cast: &Cast, peer: &Peer, album_id: &str, copy: &Replica) -
 
     // An export fails in part if the album has an entry without a file. The hashes below say whether that matters.
     let export =
-        Export { dir: folder.path().to_owned(), ..Export::default() }.in_album(Some(album_id.to_owned()));
+        Export { dir: folder.path().to_owned(), ..Export::default() }.in_album(Some(album_id.into()));
     let export_failure = peer.ask(export).await.err();
 
     // Files are found by their hash, because two images with one name are exported under different ones.
@@ -120,13 +122,17 @@ async fn check_files(cast: &Cast, peer: &Peer, album_id: &str, copy: &Replica) -
         if path.is_file() {
             let mut hasher = blake3::Hasher::new();
             hasher.update_reader(std::fs::File::open(path).map_err(failure)?).map_err(failure)?;
-            missing.remove(hasher.finalize().to_hex().as_str());
+            missing.remove(&Hex(BlobHash(hasher.finalize().into())));
         }
     }
 
     let Some(hash) = missing.first() else { return Ok(()) };
     let cause = export_failure.map(|failure| format!(": {}", failure.message)).unwrap_or_default();
-    let why =
-        format!("{} cannot export the file {} of {}{cause}", peer.name, human::short_id(hash), copy.name);
+    let why = format!(
+        "{} cannot export the file {} of {}{cause}",
+        peer.name,
+        human::short_id(&hash.hex()),
+        copy.name
+    );
     Err(Failure::new(Code::Internal, why, "please report this"))
 }

@@ -175,6 +175,9 @@ fn admits(copy: &Replica, user: &str) -> bool {
 
 #[cfg(test)]
 mod tests {
+    use crdt::id::BlobHash;
+    use node::ids::Hex;
+
     use super::*;
 
     /// Alice and bob, connected and with the same album. Their names serve as their ids.
@@ -184,7 +187,7 @@ mod tests {
                 name: "trip".to_owned(),
                 owner: Some("alice".to_owned()),
                 members: [name.to_owned(), other.to_owned()].into(),
-                files: ["cat".to_owned()].into(),
+                files: [Hex(BlobHash([1; 32]))].into(),
                 ..Replica::default()
             };
             let replicas = Replicas {
@@ -212,7 +215,7 @@ mod tests {
             Err(Unsettled::NotYet(_))
         ));
         assert!(matches!(
-            verdict_after(|album| album.wanted = ["cat".to_owned()].into()),
+            verdict_after(|album| album.wanted = [Hex(BlobHash([1; 32]))].into()),
             Err(Unsettled::NotYet(_))
         ));
         assert!(matches!(verdict_after(|album| album.digest.push('x')), Err(Unsettled::Diverged(_))));
@@ -220,6 +223,6 @@ mod tests {
 
     #[test]
     fn a_file_that_nobody_has_is_not_waited_for() {
-        assert_eq!(verdict_after(|album| album.wanted = ["dog".to_owned()].into()), Ok(()));
+        assert_eq!(verdict_after(|album| album.wanted = [Hex(BlobHash([2; 32]))].into()), Ok(()));
     }
 }

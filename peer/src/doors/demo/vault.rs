@@ -35,7 +35,7 @@ pub(crate) async fn meet_in_vault(world: &mut World, report: &mut Report) -> Res
     for file in &files {
         let bytes = store.get(&file.name, u64::MAX).await?.unwrap_or_default();
         let text = String::from_utf8_lossy(&bytes);
-        shows_nothing &= ![NAME, &added.hash, &picture_start].iter().any(|plain| text.contains(plain));
+        shows_nothing &= ![NAME, &added.hash.hex(), &picture_start].iter().any(|plain| text.contains(plain));
     }
     report.check(
         shows_nothing,

@@ -62,9 +62,8 @@ pub(super) fn bind<'a>(
     let line = format!("watching {} for the album {}", folder.dir.display(), album.album);
     ui.print_message(&format!("{}\n", terminal::clean(&line)));
 
-    let job =
-        FolderJob::new(JobKind::Watch, &folder.dir, control).of_album(AlbumId::from_hex(&album.album_id));
-    (WatchedFolder { album: Some(album.album_id.clone()), ..folder }, job)
+    let job = FolderJob::new(JobKind::Watch, &folder.dir, control).of_album(Some(album.album_id.0));
+    (WatchedFolder { album: Some(album.album_id.into()), ..folder }, job)
 }
 
 /// As [`run`], for a folder that has been through [`bind`]. The caller keeps the job in the list.

@@ -4,6 +4,7 @@ use std::path::{Path, PathBuf};
 use std::time::Duration;
 
 use cli::api::Command as _;
+use node::ids::AlbumLabel;
 use parking_lot::Mutex;
 
 use super::super::Invocation;
@@ -20,7 +21,7 @@ pub(crate) struct CompletionSource {
     cwd: PathBuf,
     user_home: Option<PathBuf>,
     /// The album that the prompt is in.
-    album: Mutex<Option<String>>,
+    album: Mutex<Option<AlbumLabel>>,
 }
 
 impl CompletionSource {
@@ -39,7 +40,7 @@ impl CompletionSource {
         *self.control.lock() = control;
     }
 
-    pub(crate) fn set_album(&self, album: Option<String>) {
+    pub(crate) fn set_album(&self, album: Option<AlbumLabel>) {
         *self.album.lock() = album;
     }
 
@@ -61,7 +62,7 @@ impl CompletionSource {
 
     /// The names of this kind that begin with `begin`, in `album` or the prompt's. If the node does not answer soon, the list
     /// is empty.
-    pub(crate) fn names(&self, kind: NameKind, album: Option<String>, begin: String) -> Vec<String> {
+    pub(crate) fn names(&self, kind: NameKind, album: Option<AlbumLabel>, begin: String) -> Vec<String> {
         let control = self.control.lock().clone();
         let album = album.or_else(|| self.album.lock().clone());
         let request = Names { kind, begin }.in_album(album);

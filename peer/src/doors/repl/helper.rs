@@ -43,7 +43,11 @@ impl Completer for Helper {
         let (cwd, user_home) = self.completion_source.folders();
         let typed = &current_word.typed;
         let names_of = |kind| {
-            let names = self.completion_source.names(kind, current_word.album.clone(), typed.clone());
+            let names = self.completion_source.names(
+                kind,
+                current_word.album.as_deref().map(Into::into),
+                typed.clone(),
+            );
             candidates::names_for(typed, names)
         };
         let found = match current_word.expected {

@@ -257,7 +257,7 @@ impl<'a> Prompt<'a> {
 
     /// When the person comes to an album, shows what others have done there since the last time.
     async fn show_missed_changes(&mut self, facts: &PromptFacts) {
-        let album = facts.album_id.clone().or_else(|| facts.album.clone());
+        let album = facts.album_id.map(|id| id.hex()).or_else(|| facts.album.clone());
         let user_and_album = facts.user.clone().zip(album);
         if user_and_album != self.user_and_album {
             self.user_and_album = user_and_album;

@@ -132,7 +132,7 @@ impl NewsFeed {
     fn draw_last_winner(&self, notices: &[Notice], control: &Control) {
         let last_winner = notices.iter().rev().find_map(|notice| match &notice.news {
             api::News::StageDecided { winner: Some(recipe), .. } => {
-                Some((notice.album.clone(), recipe.clone()))
+                Some((notice.album.as_deref().map(Into::into), recipe.clone()))
             }
             _ => None,
         });

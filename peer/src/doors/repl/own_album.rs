@@ -8,22 +8,23 @@ use cli::api::Command as _;
 use cli::api::{EnterAlbum, Join, Link, Prompt, PromptFacts, Recover};
 use cli::control::Control;
 use cli::{DoorTask, GlobalFlags};
+use node::ids::AlbumLabel;
 use node::images::view::NO_ALBUM;
 
 pub(crate) struct OwnAlbum {
     /// The album's id, or [`NO_ALBUM`]. `None` while the prompt follows the current album: until somebody is logged in.
-    label: Option<String>,
+    label: Option<AlbumLabel>,
     /// The program's `--album`. It goes first, until another album is entered here.
-    flag: Option<String>,
+    flag: Option<AlbumLabel>,
 }
 
 impl OwnAlbum {
-    pub(crate) fn new(flag: Option<String>) -> Self {
+    pub(crate) fn new(flag: Option<AlbumLabel>) -> Self {
         OwnAlbum { label: None, flag }
     }
 
     /// The album that a request names if its line names none.
-    pub(crate) fn label(&self) -> Option<String> {
+    pub(crate) fn label(&self) -> Option<AlbumLabel> {
         self.flag.clone().or_else(|| self.label.clone())
     }
 
@@ -33,7 +34,7 @@ impl OwnAlbum {
     }
 
     /// Completes the flags of a line. `named` is the line's own `--album`.
-    pub(crate) fn fill_in(&self, flags: GlobalFlags, named: Option<String>) -> GlobalFlags {
+    pub(crate) fn fill_in(&self, flags: GlobalFlags, named: Option<AlbumLabel>) -> GlobalFlags {
         GlobalFlags { album: named.or_else(|| self.flag.clone()), prompt_album: self.label.clone(), ..flags }
     }
 
@@ -41,13 +42,13 @@ impl OwnAlbum {
     pub(crate) async fn read_facts(&mut self, control: &Control) -> Option<PromptFacts> {
         let facts = control.get(Prompt {}.in_album(self.label())).await.ok()?;
 
-        let album = facts.album_id.clone().unwrap_or_else(|| NO_ALBUM.to_owned());
+        let album = facts.album_id.map_or_else(|| NO_ALBUM.into(), AlbumLabel::from);
         self.label = facts.user.is_some().then_some(album);
         Some(facts)
     }
 
     /// Goes to the album with this id, after a command at this prompt has entered it.
-    pub(crate) fn enter(&mut self, album_id: String) {
+    pub(crate) fn enter(&mut self, album_id: AlbumLabel) {
         self.flag = None;
         self.label = Some(album_id);
     }
@@ -59,7 +60,7 @@ impl OwnAlbum {
     }
 
     pub(crate) fn leave(&mut self) {
-        self.enter(NO_ALBUM.to_owned());
+        self.enter(NO_ALBUM.into());
     }
 
     /// Leaves this album out of a link to the gallery, if it is the current one.
@@ -70,7 +71,7 @@ impl OwnAlbum {
             DoorTask::Gallery(mut wish) if wish.album.as_ref() == Some(own_label) => {
                 let facts: PromptFacts =
                     control.get(Prompt::default().in_current_album()).await.unwrap_or_default();
-                if own_label == NO_ALBUM || facts.album_id == wish.album {
+                if &**own_label == NO_ALBUM || facts.album_id.map(AlbumLabel::from) == wish.album {
                     wish.album = None;
                 }
                 DoorTask::Gallery(wish)

@@ -7,6 +7,7 @@ use cli::DoorTask;
 use cli::api::Command as _;
 use cli::api::{CreateAlbum, EnterAlbum, Join, LastChange, Logout, Say, Undo, UndoTarget};
 use cli::control::Control;
+use node::ids::AlbumLabel;
 
 /// The commands that this prompt has written and not taken back, the newest last.
 #[derive(Default)]
@@ -16,9 +17,9 @@ impl RecentChanges {
     /// If the last change was not in the prompt's own album: the task that takes it back, and what to call its album. The change
     /// is forgotten, so that one which cannot be undone does not stay in the way.
     pub(crate) fn take_undo_elsewhere(&mut self, own_album_id: Option<&str>) -> Option<(DoorTask, String)> {
-        let change = self.0.pop_if(|change| Some(change.album_id.as_str()) != own_album_id)?;
+        let change = self.0.pop_if(|change| Some(change.album_id.hex().as_str()) != own_album_id)?;
 
-        let undo = Undo { command: change.command }.in_album(Some(change.album_id));
+        let undo = Undo { command: change.command }.in_album(Some(change.album_id.into()));
         Some((DoorTask::Ask(undo.into()), change.label))
     }
 
@@ -42,7 +43,7 @@ impl RecentChanges {
 
     /// Notes what a task has written or taken back.
     pub(crate) async fn note(&mut self, task: &DoorTask, before: UndoTarget, control: &Control) {
-        let Some(after) = last_change(Some(&before.album_id), control).await else { return };
+        let Some(after) = last_change(Some(&before.album_id.hex()), control).await else { return };
         let has_changed = after.command != before.command;
 
         if let Some(undo) = task.request::<Undo>() {
@@ -66,5 +67,5 @@ impl RecentChanges {
 
 /// `None` if there is no such album.
 async fn last_change(album: Option<&str>, control: &Control) -> Option<UndoTarget> {
-    control.get(LastChange {}.in_album(album.map(str::to_owned))).await.ok()
+    control.get(LastChange {}.in_album(album.map(AlbumLabel::from))).await.ok()
 }

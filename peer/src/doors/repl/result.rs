@@ -7,6 +7,7 @@ use cli::control::Control;
 use cli::load_recipe;
 use cli::ui::Ui;
 use decoder::Decoder;
+use node::ids::AlbumLabel;
 use tokio_util::sync::CancellationToken;
 
 use crate::doors::preview::{self, PreviewOptions};
@@ -17,7 +18,7 @@ const COLUMNS: u16 = 48;
 /// Draws the image on the album's stage, filtered with this recipe. Returns `None` if the stage is closed by now.
 pub(crate) async fn draw_winner(
     control: &Control,
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     recipe: &str,
     ui: Ui,
 ) -> Result<Option<String>> {

@@ -186,7 +186,7 @@ impl Prompt<'_> {
         }
 
         let (undo, album) = self.recent_changes.take_undo_elsewhere(self.album.id())?;
-        self.ui.scope.set_album(Some(album));
+        self.ui.scope.set_album(Some(album.into()));
         Some(undo)
     }
 
@@ -267,7 +267,7 @@ impl Prompt<'_> {
         let reply = ask_and_confirm(&mut request, control, ui, &CancellationToken::new()).await?;
 
         match reply.get::<EnteredAlbum>() {
-            Some(entered) => self.album.enter(entered.album_id.clone()),
+            Some(entered) => self.album.enter(entered.album_id.into()),
             None => self.album.take_over_current(control).await,
         }
         Ok(ui.print_reply(&reply)?)

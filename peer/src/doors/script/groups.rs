@@ -6,6 +6,7 @@
 
 use cli::api::Command as _;
 use cli::api::InAlbum;
+use node::ids::AlbumLabel;
 use tokio_util::task::AbortOnDropHandle;
 
 use super::Script;
@@ -89,7 +90,7 @@ impl Script<'_> {
 
     /// Adds the entries of the current line and the next ones, each by a request of its own. Returns the exit code of the last
     /// line done.
-    async fn run_one_by_one(&mut self, entries: Vec<AddClassic>, album: Option<String>, ui: &Ui) -> u8 {
+    async fn run_one_by_one(&mut self, entries: Vec<AddClassic>, album: Option<AlbumLabel>, ui: &Ui) -> u8 {
         let first_line = self.line_number;
         for (index, entry) in entries.into_iter().enumerate() {
             self.line_number = first_line + index;

@@ -92,7 +92,7 @@ async fn run_node(
     let control = Control::for_own_node(&invocation.settings.home.value, running);
     login::log_in(invocation, flags, &control, ui).await?;
     if let Some(album) = &invocation.flags.album {
-        control.ask_at_once(EnterAlbum::new(album).into()).await?;
+        control.ask_at_once(EnterAlbum::new(album.clone()).into()).await?;
     }
     platform::tasks::spawn(server.run());
     cli::keep_export_folder(running.handle(), &invocation.settings);

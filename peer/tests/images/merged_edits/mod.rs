@@ -158,7 +158,7 @@ impl Group {
             return album.has_file(&PHOTO).then(|| (PHOTO, Vec::new()));
         };
 
-        let picture = album.images_of_blob(&BlobHash::from_hex(&version.hash).unwrap()).pop()?.image;
+        let picture = album.images_of_blob(&version.hash).pop()?.image;
         Some((picture.hash, steps_of(&picture.version.unwrap().recipe)))
     }
 

@@ -12,7 +12,7 @@ use crate::selection::finder::Finder;
 /// For whoever is to get an album's originals. It asks if the user's photos there have places, although `strip_gps` is on.
 pub async fn require_yes_to_places(
     node: &Handle,
-    album_label: Option<String>,
+    album_label: Option<AlbumLabel>,
     progress_sender: &ProgressSender,
 ) -> Result<()> {
     if !node.strip_gps.is_on().await {
@@ -45,7 +45,7 @@ pub async fn require_yes_to_places(
 }
 
 /// For a new curator or owner, who can restore all that is in the trash. It asks about what the user would be asked about by `restore`.
-pub async fn require_yes_to_trash(node: &Handle, album_label: Option<String>) -> Result<()> {
+pub async fn require_yes_to_trash(node: &Handle, album_label: Option<AlbumLabel>) -> Result<()> {
     let list_removed = move |node: &Snapshot| {
         let album = node.album(album_label.as_deref()).ok()?;
         let mut removed = album.gone();

@@ -3,6 +3,7 @@
 use std::path::{Path, PathBuf};
 
 use messages::{Code, Failure};
+use node::ids::AlbumLabel;
 
 use super::flags::GlobalFlags;
 use crate::command::{DoorTask, Result};
@@ -107,7 +108,7 @@ impl<'a> Context<'a> {
     }
 
     /// Builds the task of a command that stands within another one's line, and may have an `--album` of its own.
-    pub fn for_inner_line<T>(&self, album: Option<String>, build: impl FnOnce(&Context<'_>) -> T) -> T {
+    pub fn for_inner_line<T>(&self, album: Option<AlbumLabel>, build: impl FnOnce(&Context<'_>) -> T) -> T {
         let flags = GlobalFlags { album: album.or_else(|| self.album_flag()), ..self.flags.clone() };
         build(&Context { flags: &flags, ..*self })
     }
@@ -115,17 +116,17 @@ impl<'a> Context<'a> {
 
 impl Context<'_> {
     /// The album to act on: the one named by `--album`, or else that of the prompt. `None`: the current one.
-    pub fn album(&self) -> Option<String> {
+    pub fn album(&self) -> Option<AlbumLabel> {
         self.album_flag().or_else(|| self.flags.prompt_album.clone())
     }
 
     /// Only the album named by `--album`. This is for commands that without it do not act on the current album, but on all, say.
-    pub fn album_flag(&self) -> Option<String> {
+    pub fn album_flag(&self) -> Option<AlbumLabel> {
         self.flags.album.clone()
     }
 
     /// The album that the prompt is in, whatever `--album` says.
-    pub fn prompt_album(&self) -> Option<String> {
+    pub fn prompt_album(&self) -> Option<AlbumLabel> {
         self.flags.prompt_album.clone()
     }
 

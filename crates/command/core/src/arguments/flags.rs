@@ -3,6 +3,7 @@
 use std::path::PathBuf;
 
 use clap::{Args, ValueEnum};
+use node::ids::AlbumLabel;
 use terminal::Color;
 
 /// Flags that every command takes, in every door.
@@ -10,7 +11,7 @@ use terminal::Color;
 pub struct GlobalFlags {
     /// Album to act on, by name or id (default: the current one)
     #[arg(long, short, global = true, value_name = "ALBUM")]
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// Print one JSON object (JSON Lines for streams)
     #[arg(long, global = true)]
     pub json: bool,
@@ -31,7 +32,7 @@ pub struct GlobalFlags {
     pub password_is_inherited: bool,
     /// At a prompt: the album that it is in, which takes the place of the current one.
     #[arg(skip)]
-    pub prompt_album: Option<String>,
+    pub prompt_album: Option<AlbumLabel>,
 }
 
 /// Flags that hold for the whole process. So the prompt does not take them with a single command.

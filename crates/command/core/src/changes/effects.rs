@@ -62,7 +62,7 @@ pub enum Effect {
     /// Rated an image; without stars: took the rating back.
     Rated {
         name: String,
-        hash: String,
+        hash: Hex<BlobHash>,
         stars: Option<u8>,
         /// The stars of the user's rating before.
         before: Option<u8>,
@@ -125,11 +125,11 @@ pub struct ImageNames {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NamedImage {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// What identifies the entry in `/getOrSet`: (actor, seq).
     pub dot: (String, u64),
     /// Hash of the image that a version was made of.
-    pub version_of: Option<String>,
+    pub version_of: Option<Hex<BlobHash>>,
     pub recipe: Option<String>,
 }
 
@@ -266,7 +266,7 @@ fn image_names_text(verb: &str, names: &ImageNames) -> String {
     // Twins can be told only where all entries are named.
     let (is_cut, mut seen) = (names.count > names.images.len() as u64, BTreeSet::new());
     // A version that comes and goes with its photo is a part of that.
-    let files: BTreeSet<&String> = names.images.iter().map(|image| &image.hash).collect();
+    let files: BTreeSet<&Hex<BlobHash>> = names.images.iter().map(|image| &image.hash).collect();
     let is_photo =
         |image: &NamedImage| image.version_of.as_ref().is_none_or(|source| !files.contains(source));
     let shown = names
@@ -296,5 +296,5 @@ fn names_text(verb: &str, first_names: &[String], count: u64) -> String {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RemovedEntry {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
 }

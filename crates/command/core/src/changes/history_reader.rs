@@ -115,7 +115,7 @@ impl<'a> HistoryReader<'a> {
             _ => None,
         });
         let Some(image) = first_added else { return false };
-        let Some(file) = BlobHash::from_hex(&image.hash) else { return false };
+        let file = image.hash.0;
 
         // While the album has that entry, a large command need not be read again.
         for view in album.images_of_blob(&file) {
@@ -174,7 +174,7 @@ impl<'a> HistoryReader<'a> {
             images: images.into_iter().map(|entry| named_image(&self.image_names, entry)).collect(),
         };
         let purged_names = |files: Vec<BlobHash>, count| {
-            let image = |file: &BlobHash| RemovedEntry { name: String::new(), hash: file.hex() };
+            let image = |file: &BlobHash| RemovedEntry { name: String::new(), hash: file.into() };
             PurgedNames { count: count as u64, images: files.iter().map(image).collect() }
         };
         match deed {
@@ -186,11 +186,11 @@ impl<'a> HistoryReader<'a> {
             Deed::Restored { images, count } => Effect::Restored(image_names(images, count)),
             Deed::Removed { images, count } => Effect::Removed(image_names(images, count)),
             Deed::Rated { image, stars, before } => {
-                Effect::Rated { name: String::new(), hash: image.hex(), stars, before, count: None }
+                Effect::Rated { name: String::new(), hash: image.into(), stars, before, count: None }
             }
             Deed::RatedMany { image, stars, count } => Effect::Rated {
                 name: String::new(),
-                hash: image.hex(),
+                hash: image.into(),
                 stars,
                 before: None,
                 count: Some(count as u64),
@@ -227,13 +227,10 @@ impl<'a> HistoryReader<'a> {
         let mut rated_files = Vec::new();
         for effect in entries.iter_mut().flat_map(|entry| &mut entry.did) {
             match effect {
-                Effect::Rated { name, hash, .. } => {
-                    rated_files.extend(BlobHash::from_hex(hash).map(|hash| (hash, name)));
-                }
+                Effect::Rated { name, hash, .. } => rated_files.push((hash.0, name)),
                 Effect::Purged(names) | Effect::CalledBack(names) => {
                     let images = names.images.iter_mut();
-                    rated_files
-                        .extend(images.filter_map(|it| Some((BlobHash::from_hex(&it.hash)?, &mut it.name))));
+                    rated_files.extend(images.filter_map(|it| Some((it.hash.0, &mut it.name))));
                 }
                 // The name that an image has now may be a later one.
                 Effect::Noted(notes) if notes.field == crdt::note::Field::Name => {
@@ -241,8 +238,7 @@ impl<'a> HistoryReader<'a> {
                 }
                 Effect::Noted(notes) | Effect::Unnoted(notes) => {
                     let notes = notes.notes.iter_mut();
-                    rated_files
-                        .extend(notes.filter_map(|it| Some((BlobHash::from_hex(&it.hash)?, &mut it.name))));
+                    rated_files.extend(notes.filter_map(|it| Some((it.hash?.0, &mut it.name))));
                 }
                 _ => {}
             }
@@ -267,9 +263,9 @@ fn named_image(names: &HistoryNames<'_>, entry: Entry) -> NamedImage {
     let (version_of, recipe) = entry.version.unzip();
     NamedImage {
         name: names.name(&entry.id).unwrap_or(entry.name),
-        hash: entry.hash.hex(),
+        hash: entry.hash.into(),
         dot: dot_of_fact(&entry.id),
-        version_of: version_of.map(|source| source.hex()),
+        version_of: version_of.map(Hex::from),
         recipe,
     }
 }

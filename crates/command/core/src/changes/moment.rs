@@ -70,7 +70,7 @@ pub fn op_named(album: &Album, digits: &str) -> Result<Option<CommandId>> {
 /// As [`Handle::read_snapshot`], for one album. With a moment, the snapshot has the album as it was then.
 pub async fn read_album_at<T: Send + 'static>(
     node: &Handle,
-    label: Option<String>,
+    label: Option<AlbumLabel>,
     moment: Option<Moment>,
     read: impl FnOnce(&Snapshot, &Album) -> Result<T> + Send + 'static,
 ) -> Result<T> {

@@ -21,7 +21,8 @@ pub struct NamedNote {
     /// The name of its image; empty for a note about the album.
     pub name: String,
     /// The hash of that image. For a cover, of the cover.
-    pub hash: String,
+    #[serde(with = "node::ids::or_empty")]
+    pub hash: Option<Hex<BlobHash>>,
     /// A tag, a person, or the name under which a renamed image was added.
     pub key: String,
     /// `null` if it clears the field, or takes the tag off.
@@ -30,15 +31,10 @@ pub struct NamedNote {
 
 impl From<Note> for NamedNote {
     fn from(Note { image, field, key, value, .. }: Note) -> Self {
-        let cover = value.clone().filter(|_| field == Field::Cover);
+        let cover = value.as_deref().filter(|_| field == Field::Cover).and_then(|hash| hash.parse().ok());
         // The only source notes that are told are those about phones, which name no real file.
         let image = image.filter(|_| field != Field::Source);
-        NamedNote {
-            name: String::new(),
-            hash: image.map(|file| file.hex()).or(cover).unwrap_or_default(),
-            key,
-            value,
-        }
+        NamedNote { name: String::new(), hash: image.map(Hex::from).or(cover), key, value }
     }
 }
 

@@ -94,7 +94,7 @@ pub(super) fn read_effects(
 pub(super) fn has_purged_notes(album: &Album, effects: &[Effect]) -> bool {
     effects.iter().any(|effect| match effect {
         Effect::Noted(notes) | Effect::Unnoted(notes) => {
-            let mut files = notes.notes.iter().filter_map(|note| BlobHash::from_hex(&note.hash));
+            let mut files = notes.notes.iter().filter_map(|note| note.hash);
             files.any(|file| album.is_file_purged(&file))
         }
         _ => false,

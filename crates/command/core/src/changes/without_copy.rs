@@ -45,7 +45,7 @@ impl WithoutCopy {
 /// Gives the linked members a moment to answer for those of the images that lack a copy, and brings these up to date.
 pub async fn ask_members(node: &Handle, id: AlbumId, images: &mut [ImageEntry]) -> Result<()> {
     let lacking = images.iter().filter(|image| image.lacks_copy());
-    let files: Vec<BlobHash> = lacking.filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
+    let files: Vec<BlobHash> = lacking.map(|image| image.hash.0).collect();
     if files.is_empty() {
         return Ok(());
     }

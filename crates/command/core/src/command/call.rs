@@ -7,6 +7,7 @@
 use std::ops::{Deref, DerefMut};
 
 use node::ProgressSender;
+use node::ids::AlbumLabel;
 use node::run::Handle;
 
 use super::{Command, Request, Result};
@@ -17,7 +18,7 @@ pub struct Call<'a> {
     /// `call.node.feature::<T>()` gives the state of a feature.
     pub node: &'a Handle,
     /// The album that `--album`, the prompt or the page has named. `None` is the current one, which the user entered last.
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// It is closed when the user stops the command (Ctrl-C). Long work looks at that, ends early, and replies with what is done.
     pub progress: &'a ProgressSender,
 }
@@ -51,7 +52,7 @@ impl Scope for OfHome {
 /// A command with the album in which it is to act.
 #[derive(Debug, Clone, PartialEq)]
 pub struct InAlbum<C> {
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     pub command: C,
 }
 

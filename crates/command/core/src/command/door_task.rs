@@ -9,6 +9,7 @@ use std::net::IpAddr;
 use std::path::PathBuf;
 use std::time::Duration;
 
+use node::ids::AlbumLabel;
 use platform::disk::Destination;
 
 use super::{Command, InAlbum, Reply, Request};
@@ -91,7 +92,7 @@ pub enum Watched {
 /// A folder whose pictures go into an album.
 #[derive(Debug, Clone, PartialEq)]
 pub struct WatchedFolder {
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     pub dir: PathBuf,
     pub strip_gps: bool,
     /// The patterns of `--exclude`.
@@ -105,7 +106,7 @@ pub struct LinkWish {
     /// The address that the settings allow in the local network.
     pub lan: Option<IpAddr>,
     /// The album that the page opens with; `None`: the current one.
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// 0: the usual one.
     pub port: u16,
     pub phone: bool,

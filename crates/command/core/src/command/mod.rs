@@ -26,6 +26,7 @@ use std::path::PathBuf;
 
 use crate::page::PageRule;
 use messages::{Failure, Secret};
+use node::ids::AlbumLabel;
 use node::loading::AlbumUse;
 use serde::Serialize;
 use serde::de::DeserializeOwned;
@@ -160,7 +161,7 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
     }
 
     /// The node asks first if they have places despite `strip_gps`, or parts that another album covers.
-    fn given_originals(&self, _album: Option<String>) -> Option<GivenOriginals> {
+    fn given_originals(&self, _album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         None
     }
 
@@ -193,7 +194,7 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
     fn run(self, call: Call<'_>) -> impl Future<Output = Result<Self::Reply>> + Send;
 
     /// Says in which album the command is to act. `None` is the current one.
-    fn in_album(self, album: Option<String>) -> InAlbum<Self> {
+    fn in_album(self, album: Option<AlbumLabel>) -> InAlbum<Self> {
         InAlbum { album, command: self }
     }
 

@@ -7,6 +7,7 @@ use std::pin::Pin;
 
 use messages::{Code, Failure, Secret};
 use node::ProgressSender;
+use node::ids::AlbumLabel;
 use node::loading::{AlbumUse, OneAlbum};
 use node::run::Handle;
 use serde::{Deserialize, Serialize};
@@ -28,7 +29,7 @@ use crate::selection::short_names::TypedNames;
 pub struct Request {
     command: Box<dyn AnyCommand>,
     /// `None` means the current album, which the user entered last.
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     pub agreed: Agreed,
 }
 
@@ -51,7 +52,7 @@ pub struct Agreed {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SentRequest {
     pub command: String,
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// The text of a JSON object, which may contain a password.
     pub fields: Secret,
     pub agreed: Agreed,
@@ -71,7 +72,7 @@ impl<C: Command<Scope = OfAlbum>> From<InAlbum<C>> for Request {
 
 impl Request {
     /// For code that handles commands of any scope. One that is about no album does not get it.
-    pub fn new<C: Command>(command: C, album: Option<String>) -> Self {
+    pub fn new<C: Command>(command: C, album: Option<AlbumLabel>) -> Self {
         let album = album.filter(|_| C::Scope::HAS_ALBUM);
         Request { command: Box::new(command), album, agreed: Agreed::default() }
     }
@@ -124,7 +125,7 @@ impl Request {
     }
 
     /// The album to which the request would admit members. The inner `None` is the current album.
-    pub fn album_for_new_members(&self) -> Option<Option<String>> {
+    pub fn album_for_new_members(&self) -> Option<Option<AlbumLabel>> {
         match self.revealed() {
             Revealed::Album(SharedAlbum::Named(album)) => Some(album),
             _ => None,
@@ -218,7 +219,7 @@ pub(crate) type RunningCommand<'a> = Pin<Box<dyn Future<Output = Result<Reply>> 
 pub trait AnyCommand: Any + Debug + Send + Sync {
     fn name(&self) -> &'static str;
     fn access(&self) -> Access;
-    fn revealed_in(&self, album: Option<String>) -> Revealed<'_>;
+    fn revealed_in(&self, album: Option<AlbumLabel>) -> Revealed<'_>;
     fn may_make_home(&self) -> bool;
     fn album_use(&self) -> Option<AlbumUse>;
     fn typed_names(&mut self) -> Option<TypedNames<'_>>;
@@ -233,9 +234,9 @@ pub trait AnyCommand: Any + Debug + Send + Sync {
     fn album_in_arguments(&self) -> Option<&str>;
     fn selection(&mut self) -> Option<&mut SelectFlags>;
     fn for_photos(&self) -> Option<ForPhotos>;
-    fn originals_given_in(&self, album: Option<String>) -> Option<GivenOriginals>;
+    fn originals_given_in(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals>;
     fn bears_mistyped_selection(&self) -> bool;
-    fn next_page_in(&self, album: Option<String>, reply: &Reply) -> Option<Request>;
+    fn next_page_in(&self, album: Option<AlbumLabel>, reply: &Reply) -> Option<Request>;
     fn set_password(&mut self, password: Secret);
     fn agree(&mut self);
     fn lay_out(&mut self, layout: Layout);
@@ -254,7 +255,7 @@ impl<C: Command> AnyCommand for C {
         Command::access(self)
     }
 
-    fn revealed_in(&self, album: Option<String>) -> Revealed<'_> {
+    fn revealed_in(&self, album: Option<AlbumLabel>) -> Revealed<'_> {
         C::REVEALS.by(self, album)
     }
 
@@ -314,7 +315,7 @@ impl<C: Command> AnyCommand for C {
         Command::for_photos(self)
     }
 
-    fn originals_given_in(&self, album: Option<String>) -> Option<GivenOriginals> {
+    fn originals_given_in(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         Command::given_originals(self, album)
     }
 
@@ -322,7 +323,7 @@ impl<C: Command> AnyCommand for C {
         Command::bears_mistyped_selection(self)
     }
 
-    fn next_page_in(&self, album: Option<String>, reply: &Reply) -> Option<Request> {
+    fn next_page_in(&self, album: Option<AlbumLabel>, reply: &Reply) -> Option<Request> {
         let reply = C::Reply::from_reply(reply.clone()).ok()?;
         Command::next_page(self, &reply).map(|next| Request::new(next, album))
     }

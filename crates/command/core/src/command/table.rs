@@ -8,6 +8,7 @@ use super::{Access, Command, DoorTask, Form, ReplyType, Request, Result};
 use crate::arguments::context::Context;
 use crate::arguments::slots::Signature;
 use crate::page::PageRule;
+use node::ids::AlbumLabel;
 
 /// A command that people type. clap fills the struct, whose doc comments are the command's help.
 pub trait Typed: clap::Args + Debug + Send + 'static {
@@ -96,7 +97,7 @@ pub struct TypedEntry {
 pub struct RequestEntry {
     pub name: &'static str,
     /// Reads the request's fields, which are a JSON object, and adds its album.
-    pub read: fn(&[u8], Option<String>) -> serde_json::Result<Request>,
+    pub read: fn(&[u8], Option<AlbumLabel>) -> serde_json::Result<Request>,
     pub reply_forms: fn() -> Vec<Form>,
     pub access: Access,
     pub from_page: &'static [PageRule],
@@ -156,7 +157,7 @@ fn parse_words<T: Typed>(matches: &mut clap::ArgMatches) -> Result<Box<dyn Words
     Ok(Box::new(T::from_arg_matches_mut(matches)?))
 }
 
-fn read_request<C: Command>(fields: &[u8], album: Option<String>) -> serde_json::Result<Request> {
+fn read_request<C: Command>(fields: &[u8], album: Option<AlbumLabel>) -> serde_json::Result<Request> {
     let command: C = serde_json::from_slice(fields)?;
     Ok(Request::new(command, album))
 }

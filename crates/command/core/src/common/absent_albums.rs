@@ -17,7 +17,7 @@ const SHOWN_MAX: usize = 5;
 pub struct AbsentAlbum {
     /// Its name, or the first digits of its id; `null` if only the vault is known.
     pub album: Option<String>,
-    pub album_id: Option<String>,
+    pub album_id: Option<Hex<AlbumId>>,
     /// The vault for all albums that may have albums which this computer cannot name.
     pub vault: Option<String>,
     /// What is missing and why, as a sentence.
@@ -97,7 +97,7 @@ impl AbsentAlbum {
             text: format!("your album {name} {state}"),
             fix: format!("{fix}; if it is permanently gone: \0/quitAlbum {short_id}"),
             album: Some(name),
-            album_id: Some(id.hex()),
+            album_id: Some(id.into()),
             vault: None,
         }
     }

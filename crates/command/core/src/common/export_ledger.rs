@@ -14,20 +14,20 @@ const BYTES_MAX: u64 = 256 << 20;
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct Ledger {
-    pub album: String,
+    pub album: Hex<AlbumId>,
     /// Of the command that was started last.
     pub run: u32,
     /// By their paths in the folder.
     pub files: BTreeMap<String, Entry>,
     /// The hashes of the files that the export has moved into `removed/`, by their paths in the folder.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub removed: BTreeMap<String, String>,
+    pub removed: BTreeMap<String, Hex<BlobHash>>,
 }
 
 #[derive(Clone, PartialEq, Serialize, Deserialize)]
 pub struct Entry {
     /// Of the image that belongs at this path.
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub origin: Origin,
     /// While the file has this, it need not be read again. `None` while it is being written.
     pub stamp: Option<Stamp>,
@@ -99,11 +99,8 @@ pub fn originals_in(dir: &Path) -> Vec<(BlobHash, PathBuf)> {
     let mut originals = Vec::new();
     for (name, entry) in &ledger.files {
         // An entry without a stamp was only announced.
-        if entry.origin != Origin::Foreign
-            && entry.stamp.is_some()
-            && let Some(file) = BlobHash::from_hex(&entry.hash)
-        {
-            originals.push((file, dir.join(name)));
+        if entry.origin != Origin::Foreign && entry.stamp.is_some() {
+            originals.push((entry.hash.0, dir.join(name)));
         }
     }
     originals

@@ -21,7 +21,7 @@ pub const WITHOUT_ORIGINAL_HINT: &str = "\0/status says whether a backup has it,
 pub struct GoneOn {
     pub album: String,
     #[serde(default)]
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub users: Vec<String>,
     /// Of `status`: whether some of its `unlocated_images` are in this album.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -53,7 +53,7 @@ pub fn gone_on_from(node: &Snapshot, album: &Album) -> Option<GoneOn> {
 
     (!users.is_empty()).then(|| GoneOn {
         album: album.name().to_owned(),
-        album_id: album.id().hex(),
+        album_id: album.id().into(),
         users,
         has_unlocated_images: false,
         has_photos_only_here: false,

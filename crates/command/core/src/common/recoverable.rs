@@ -30,7 +30,7 @@ static FOUND_INTACT: Mutex<BTreeMap<CopyState, Instant>> = Mutex::new(BTreeMap::
 pub struct Recoverable {
     pub place: FurtherPlace,
     /// Their hashes.
-    pub files: BTreeSet<String>,
+    pub files: BTreeSet<Hex<BlobHash>>,
     /// How to get them back.
     pub fix: String,
 }
@@ -105,7 +105,7 @@ impl Recoverable {
             wanted.remove(file);
         }
         let fix = place.way_back(files.len() as u64);
-        Some(Recoverable { place, files: files.iter().map(BlobHash::hex).collect(), fix })
+        Some(Recoverable { place, files: files.iter().map(Hex::from).collect(), fix })
     }
 
     /// As [`Self::find`], but it also looks for originals in connected folders whose lists lack them. A list is that of the last backup
@@ -138,7 +138,7 @@ impl Recoverable {
     /// The same as [`Self::find`] for those entries of a list whose originals no member has.
     pub fn among<'a>(node: &Snapshot, images: impl IntoIterator<Item = &'a ImageEntry>) -> Vec<Self> {
         let without_original = images.into_iter().filter(|image| image.lost);
-        Self::find(node, without_original.filter_map(|image| BlobHash::from_hex(&image.hash)))
+        Self::find(node, without_original.map(|image| image.hash.0))
     }
 
     /// Those of these originals that are not lost, for a view that asks again and again. It trusts what is remembered of a place,
@@ -156,18 +156,18 @@ impl Recoverable {
             files.into_iter().partition(is_expected);
 
         for found in Self::find(node, doubtful) {
-            expected.extend(found.files.iter().filter_map(|hash| BlobHash::from_hex(hash)));
+            expected.extend(found.files.iter().map(|hash| hash.0));
         }
         expected
     }
 
     /// The one of `all` that has the file with this hash.
-    pub fn with<'a>(all: &'a [Self], hash: &str) -> Option<&'a Self> {
+    pub fn with<'a>(all: &'a [Self], hash: &Hex<BlobHash>) -> Option<&'a Self> {
         all.iter().find(|recoverable| recoverable.files.contains(hash))
     }
 
     /// What a list says beside an image whose original no member has.
-    pub fn remark(all: &[Self], hash: &str) -> String {
+    pub fn remark(all: &[Self], hash: &Hex<BlobHash>) -> String {
         match Self::with(all, hash) {
             Some(found) => format!("no member has the original, but {}", found.place.has_text(1)),
             None => "lost: no member has the original".to_owned(),

@@ -149,7 +149,7 @@ impl Agreement {
 
         // The feed may be older than these notes, or its album may continue another one. An unsure album gets its note only with a yes.
         if feed == Feed::Automatic && !is_unsure {
-            set_up_for_phones(node, id.hex(), AlbumPast::Unknown).await?;
+            set_up_for_phones(node, id.into(), AlbumPast::Unknown).await?;
         }
         Ok(())
     }

@@ -32,7 +32,7 @@ const NAMED_MAX: usize = 3;
 pub struct Publication {
     pub id: String,
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub by: String,
     /// Empty for a guest link.
     pub host: String,
@@ -84,7 +84,7 @@ impl Publication {
             links.push(Publication {
                 id,
                 album: album.name().to_owned(),
-                album_id: album.id().hex(),
+                album_id: album.id().into(),
                 by: name_of(&maker),
                 host: if is_guest_link { String::new() } else { place },
                 made: rfc3339(notes[0].at),
@@ -211,8 +211,7 @@ pub enum Extent {
 
 /// A link as its maker tells the members of it.
 pub struct Announcement {
-    /// The album's id.
-    pub album: String,
+    pub album: Hex<AlbumId>,
     pub id: String,
     pub made: u64,
     pub terms: Terms,
@@ -223,7 +222,7 @@ impl Announcement {
     pub async fn write(self, node: &Handle) -> Result<()> {
         let write = move |node: &mut Node| {
             let notes = vec![self.note(self.id.clone()).into(), self.open_note().into()];
-            edit_by(node, Origin::Person, node.album_id(Some(&self.album))?, notes, Vec::new())
+            edit_by(node, Origin::Person, node.album_id(Some(&self.album.hex()))?, notes, Vec::new())
         };
         wait_until_stored(node.with(write).await??).await
     }
@@ -231,7 +230,7 @@ impl Announcement {
     /// Replaces the open note of a link, if it has one with other terms.
     pub async fn renew(self, node: &Handle) -> Result<()> {
         let write = move |node: &mut Node| {
-            let album = node.album(Some(&self.album))?;
+            let album = node.album(Some(&self.album.hex()))?;
             let open_note = self.open_note();
 
             let mut outdated = notes_of(album, &self.id);
@@ -286,9 +285,9 @@ pub enum Retraction {
 }
 
 /// Errors: `denied` if the link is another member's, and the user is no curator.
-pub async fn retract(node: &Handle, album: String, id: String, retraction: Retraction) -> Result<()> {
+pub async fn retract(node: &Handle, album: Hex<AlbumId>, id: String, retraction: Retraction) -> Result<()> {
     let write = move |node: &mut Node| {
-        let album = node.album(Some(&album))?;
+        let album = node.album(Some(&album.hex()))?;
         let me = node.user();
 
         let mut notes = notes_of(album, &id);
@@ -322,8 +321,8 @@ pub async fn end_links_of(node: &Handle, album: AlbumId, maker: UserId) -> Resul
 }
 
 /// Whether the album still lets this link of this user be open.
-pub fn has_permit(album: &Album, id: &str, maker: &str) -> bool {
-    album.publications().iter().any(|view| view.note.key == id && view.user.hex() == maker)
+pub fn has_permit(album: &Album, id: &str, maker: Hex<UserId>) -> bool {
+    album.publications().iter().any(|view| view.note.key == id && view.user == maker.0)
 }
 
 /// Whether a fact is one of the notes of a guest link.

@@ -49,12 +49,12 @@ pub struct DavConnection {
     /// Whether that is the port behind the proxy of guests.
     pub is_proxied: bool,
     /// Id of the album that gets its files; `None` if it only reads.
-    pub album: Option<String>,
+    pub album: Option<Hex<AlbumId>>,
     /// Ids of the albums of earlier phones, if `album` has taken their place. What was removed from them stays out.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub former_albums: Vec<String>,
+    pub former_albums: Vec<Hex<AlbumId>>,
     /// Id of the user who made it.
-    pub maker: String,
+    pub maker: Hex<UserId>,
     pub label: Option<String>,
     pub may_see: bool,
     /// Its files wait while anybody else would get them.

@@ -29,7 +29,7 @@ pub async fn catch_up(node: &Handle, folder: &GalleryFolder) -> Result<()> {
         let Some(album) = guest.announced_in.clone() else { continue };
 
         // The link is closed before anybody is told so.
-        if !guest.album.is_empty() {
+        if guest.album.is_some() {
             change_guest(node, guest.id.clone(), |guest| guest.end(clock_ms())).await?;
         }
 
@@ -43,8 +43,8 @@ pub async fn catch_up(node: &Handle, folder: &GalleryFolder) -> Result<()> {
 }
 
 fn has_lost_permit(node: &Node, guest: &Guest) -> bool {
-    let album = shared_album(node, &guest.album, &guest.maker);
-    album.is_ok_and(|album| !has_permit(album, &guest.id, &guest.maker))
+    let album = guest.album.and_then(|album| shared_album(node, album, guest.maker).ok());
+    album.is_some_and(|album| !has_permit(album, &guest.id, guest.maker))
 }
 
 pub async fn change_guest(

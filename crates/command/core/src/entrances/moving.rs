@@ -42,20 +42,24 @@ impl Move {
     }
 
     fn rewrite(self, record: &mut Record) {
-        let mut albums: Vec<&mut String> = record.televisions.albums_mut().collect();
+        let mut albums: Vec<&mut Hex<AlbumId>> = record.televisions.albums_mut().collect();
         albums.extend(&mut record.phone_albums);
         albums.extend(record.watched_folders.iter_mut().map(|feed| &mut feed.album));
-        albums.extend(record.links.iter_mut().filter_map(|link| link.album.as_mut()));
-        albums.extend(record.browsers.iter_mut().filter_map(|browser| browser.album.as_mut()));
+
         albums.extend(record.connections.iter_mut().filter_map(|connection| connection.album.as_mut()));
         for guest in &mut record.guests {
-            albums.push(&mut guest.album);
+            albums.extend(guest.album.as_mut());
             albums.extend(guest.announced_in.as_mut());
         }
 
-        let archive = self.archive.hex();
-        for album in albums.into_iter().filter(|album| **album == archive) {
-            *album = self.followed.hex();
+        for album in albums.into_iter().filter(|album| album.0 == self.archive) {
+            *album = self.followed.into();
+        }
+
+        let of_links = record.links.iter_mut().map(|link| &mut link.album);
+        let start_albums = of_links.chain(record.browsers.iter_mut().map(|browser| &mut browser.album));
+        for album in start_albums.filter(|album| **album == Some(self.archive.into())) {
+            *album = Some(self.followed.into());
         }
     }
 
@@ -120,5 +124,5 @@ fn announced_in(record: &Record, album: AlbumId) -> Vec<String> {
     let guests = record.guests.iter().filter_map(|guest| Some((&guest.id, guest.announced_in.as_ref()?)));
     let all = guests.chain(record.televisions.announced());
 
-    all.filter(|(_, its_album)| **its_album == album.hex()).map(|(id, _)| id.clone()).collect()
+    all.filter(|(_, its_album)| its_album.0 == album).map(|(id, _)| id.clone()).collect()
 }

@@ -114,10 +114,9 @@ pub enum AlbumPast {
 }
 
 /// Makes the user's other computers ask before they share the album with this id.
-pub async fn set_up_for_phones(node: &Handle, album: String, past: AlbumPast) -> Result<()> {
-    let id = album.clone();
+pub async fn set_up_for_phones(node: &Handle, album: Hex<AlbumId>, past: AlbumPast) -> Result<()> {
     let write = move |node: &mut Node| {
-        let album = node.album(Some(&id))?;
+        let album = node.album(Some(&album.hex()))?;
         if is_set_up(node, album) {
             return Ok(None);
         }
@@ -139,7 +138,7 @@ pub async fn set_up_for_phones(node: &Handle, album: String, past: AlbumPast) ->
 pub(super) async fn answer_other_computers(node: &Handle) -> Result<()> {
     let find_waiting = |node: &mut Node| {
         let is_waiting = |album: &&Album| node.device().is_some_and(|own| is_unheard(node, album, own));
-        node.engine.albums().filter(is_waiting).map(|album| album.id().hex()).collect::<Vec<_>>()
+        node.engine.albums().filter(is_waiting).map(|album| album.id().into()).collect::<Vec<Hex<AlbumId>>>()
     };
     for album in node.with(find_waiting).await? {
         // An album that takes no note now does not hold up the others.
@@ -150,9 +149,9 @@ pub(super) async fn answer_other_computers(node: &Handle) -> Result<()> {
 
 /// Tells the user's other computers which codes are open here, and to whom the user has just agreed. It does nothing unless the album
 /// with this id is set up for phones.
-pub async fn note_sharing(node: &Handle, album: String, agreed: Agreement) -> Result<()> {
+pub async fn note_sharing(node: &Handle, album: Hex<AlbumId>, agreed: Agreement) -> Result<()> {
     let write = move |node: &mut Node| {
-        let Some(album) = node.album(Some(&album)).ok().filter(|album| is_set_up(node, album)) else {
+        let Some(album) = node.album(Some(&album.hex())).ok().filter(|album| is_set_up(node, album)) else {
             return Ok(None);
         };
 

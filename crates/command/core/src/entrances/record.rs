@@ -40,7 +40,7 @@ pub struct Record {
     /// Such as `calotype-3f2a9c.local`. It is drawn with the first certificate, and stays when the address changes.
     pub local_name: Option<String>,
     /// Ids of the private albums that phones were connected to, the newest last. They outlast their connections.
-    pub phone_albums: Vec<String>,
+    pub phone_albums: Vec<Hex<AlbumId>>,
     /// In a first home: it is raised when the household gets a new home, so that the process which keeps them running looks.
     pub household_changes: u64,
     /// In a person's home: the address of their last code. It stays open, so that a code which is too old can be told so.
@@ -85,7 +85,7 @@ pub struct PairingLink {
     pub token_hash: String,
     pub address: SocketAddr,
     /// The album that the page opens with.
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// Whether that album was asked for, and not just the current one.
     #[serde(default)]
     pub is_album_named: bool,
@@ -106,7 +106,7 @@ pub struct Browser {
     /// Whether that host is the home's local name, and not the address.
     #[serde(default)]
     pub by_name: bool,
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// Whether that album was asked for, and not just the current one.
     #[serde(default)]
     pub is_album_named: bool,
@@ -128,10 +128,11 @@ pub struct Guest {
     /// Kept as it is, so that its maker can pass the link on again. It opens nothing that is not in the home anyway.
     pub token: String,
     pub address: SocketAddr,
-    /// Id of the album.
-    pub album: String,
+    /// `None` once the link has ended.
+    #[serde(with = "node::ids::or_empty")]
+    pub album: Option<Hex<AlbumId>>,
     /// Id of the user who made it.
-    pub maker: String,
+    pub maker: Hex<UserId>,
     pub label: Option<String>,
     pub may_download: bool,
     #[serde(default)]
@@ -148,7 +149,7 @@ pub struct Guest {
     pub until: u64,
     /// Id of the album, for as long as that tells its members of the link. It outlasts the link's end until they know of it.
     #[serde(default)]
-    pub announced_in: Option<String>,
+    pub announced_in: Option<Hex<AlbumId>>,
 }
 
 /// A reverse proxy that passes guests on to this machine.
@@ -221,13 +222,13 @@ impl Guest {
     }
 
     pub fn is_live(&self, now: u64) -> bool {
-        now < self.until && !self.album.is_empty()
+        now < self.until && self.album.is_some()
     }
 
     /// Its album is forgotten too, so that a clock which is set back does not revive it.
     pub fn end(&mut self, now: u64) {
         self.until = self.until.min(now);
-        self.album.clear();
+        self.album = None;
         self.chosen = None;
     }
 }

@@ -4,9 +4,9 @@ use crate::prelude::*;
 
 /// The album of a guest link.
 /// Errors: `denied` if its maker has lost it; `auth` while nobody is logged in, when that cannot be told.
-pub fn shared_album<'a>(node: &'a Node, album: &str, maker: &str) -> Result<&'a Album> {
+pub fn shared_album(node: &Node, album: Hex<AlbumId>, maker: Hex<UserId>) -> Result<&Album> {
     let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
-    let id = AlbumId::from_hex(album).filter(|id| user.hex() == maker && node.entered_albums.contains(id));
+    let id = Some(album.0).filter(|id| user == maker.0 && node.entered_albums.contains(id));
     // After a failed write an album is away for a moment, which must not end its links.
     if id.is_some_and(|id| node.engine.album(&id).is_none()) {
         return Err(Failure::new(Code::Busy, "the album is being read again", "try again"));
@@ -40,10 +40,9 @@ pub const GUEST_COMMENTS_MAX: u32 = 10_000;
 
 /// An album that the user may show to outsiders.
 pub struct AlbumToShow {
-    pub id: String,
+    pub id: Hex<AlbumId>,
     pub name: String,
-    /// Id of the user.
-    pub user: String,
+    pub user: Hex<UserId>,
 }
 
 impl AlbumToShow {
@@ -51,10 +50,10 @@ impl AlbumToShow {
         let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
         let album = node.album(label)?;
         require_right(node, album)?;
-        Ok(AlbumToShow { id: album.id().hex(), name: album.name().to_owned(), user: user.hex() })
+        Ok(AlbumToShow { id: album.id().into(), name: album.name().to_owned(), user: user.into() })
     }
 
-    pub async fn resolve(node: &Handle, label: Option<String>) -> Result<Self> {
+    pub async fn resolve(node: &Handle, label: Option<AlbumLabel>) -> Result<Self> {
         node.with(move |node| Self::find(node, label.as_deref())).await?
     }
 }

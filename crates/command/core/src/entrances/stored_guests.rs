@@ -3,9 +3,9 @@
 
 use serde::Deserializer;
 use serde::de::Error as _;
+use serde_json::Value;
 
 use super::Guest;
-use crate::outsiders::chosen::ChosenPhotos;
 use crate::prelude::*;
 
 const SEPARATOR: &str = " only ";
@@ -13,12 +13,15 @@ const SEPARATOR: &str = " only ";
 pub(super) fn deserialize<'de, D: Deserializer<'de>>(
     deserializer: D,
 ) -> std::result::Result<Vec<Guest>, D::Error> {
-    let mut guests = Vec::<Guest>::deserialize(deserializer)?;
+    let mut guests = Vec::new();
 
-    for guest in &mut guests {
-        let Some((album, files)) = guest.album.split_once(SEPARATOR) else { continue };
-        guest.chosen = Some(ChosenPhotos::try_from(files.to_owned()).map_err(D::Error::custom)?);
-        guest.album = album.to_owned();
+    for mut stored in Vec::<Value>::deserialize(deserializer)? {
+        let old_form = stored["album"].as_str().and_then(|album| album.split_once(SEPARATOR));
+        if let Some((album, files)) = old_form.map(|(album, files)| (album.to_owned(), files.to_owned())) {
+            stored["album"] = album.into();
+            stored["chosen"] = files.into();
+        }
+        guests.push(Guest::deserialize(stored).map_err(D::Error::custom)?);
     }
     Ok(guests)
 }

@@ -28,7 +28,7 @@ pub struct Televisions {
     /// The oldest first.
     admitted: Vec<Television>,
     /// The albums' ids by the ids of the TVs of which they tell their members. An entry outlasts its TV until they know of the end.
-    announced: BTreeMap<String, String>,
+    announced: BTreeMap<String, Hex<AlbumId>>,
     /// An address that stays open until this time, because a TV has gone from it to another home of the household.
     #[serde(skip_serializing_if = "Option::is_none")]
     forwarding: Option<(SocketAddr, u64)>,
@@ -38,7 +38,7 @@ pub struct Televisions {
 struct Invitation {
     address: SocketAddr,
     /// Id of the album that the user has named for it.
-    album: Option<String>,
+    album: Option<Hex<AlbumId>>,
     until: u64,
     /// Whether another home of the household has opened it.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
@@ -63,9 +63,9 @@ pub struct Television {
     /// The address that it had when it was let in.
     pub machine: IpAddr,
     /// Id of the album.
-    pub album: String,
+    pub album: Hex<AlbumId>,
     /// Id of the user who let it in.
-    pub maker: String,
+    pub maker: Hex<UserId>,
     pub label: Option<String>,
     pub made: u64,
     pub until: u64,
@@ -92,7 +92,7 @@ impl Televisions {
     }
 
     /// The id of the album for which a TV is awaited now.
-    pub fn invited_album(&self, now: u64) -> Option<String> {
+    pub fn invited_album(&self, now: u64) -> Option<Hex<AlbumId>> {
         let invitation = self.invitation.as_ref().filter(|invitation| now < invitation.until)?;
         invitation.album.clone()
     }
@@ -145,7 +145,7 @@ impl Televisions {
     }
 
     /// Opens the invitation, or extends it. Returns when it ends.
-    pub fn invite(&mut self, address: SocketAddr, album: Option<String>, now: u64) -> u64 {
+    pub fn invite(&mut self, address: SocketAddr, album: Option<Hex<AlbumId>>, now: u64) -> u64 {
         let until = now + INVITATION_LIFE_MS;
         self.invitation = Some(Invitation { address, album, until, is_for_other_home: false });
         until
@@ -200,16 +200,16 @@ impl Televisions {
     }
 
     /// Each place where it has the id of an album.
-    pub(super) fn albums_mut(&mut self) -> impl Iterator<Item = &mut String> {
+    pub(super) fn albums_mut(&mut self) -> impl Iterator<Item = &mut Hex<AlbumId>> {
         let invited = self.invitation.iter_mut().filter_map(|invitation| invitation.album.as_mut());
         self.admitted.iter_mut().map(|tv| &mut tv.album).chain(self.announced.values_mut()).chain(invited)
     }
 
-    pub(super) fn announced(&self) -> &BTreeMap<String, String> {
+    pub(super) fn announced(&self) -> &BTreeMap<String, Hex<AlbumId>> {
         &self.announced
     }
 
-    pub(super) fn note_announcement(&mut self, id: String, album: String) {
+    pub(super) fn note_announcement(&mut self, id: String, album: Hex<AlbumId>) {
         self.announced.insert(id, album);
     }
 

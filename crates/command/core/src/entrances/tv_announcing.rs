@@ -41,7 +41,7 @@ pub async fn catch_up(node: &Handle, televisions: &Televisions) -> Result<()> {
 }
 
 fn has_lost_permit(node: &Node, tv: &Television) -> bool {
-    shared_album(node, &tv.album, &tv.maker).is_ok_and(|album| !has_permit(album, &tv.id, &tv.maker))
+    shared_album(node, tv.album, tv.maker).is_ok_and(|album| !has_permit(album, &tv.id, tv.maker))
 }
 
 async fn end(node: &Handle, id: String) -> Result<()> {

@@ -18,7 +18,7 @@ pub struct FolderFeed {
     /// Its path, as text.
     pub folder: String,
     /// Id of the album.
-    pub album: String,
+    pub album: Hex<AlbumId>,
     /// The config.toml whose setting `watch_folder` has named it, if one has.
     pub settings_file: Option<PathBuf>,
     pub agreement: Agreement,
@@ -32,7 +32,7 @@ impl FolderFeed {
         album: AlbumId,
         settings_file: Option<PathBuf>,
     ) -> Result<Self> {
-        let album = album.hex();
+        let album = Hex(album);
 
         change_record(node, move |_, record| {
             let feeds = &mut record.watched_folders;
@@ -61,7 +61,7 @@ impl FolderFeed {
     pub async fn of(node: &Handle, folder: String, album: AlbumId) -> Result<Self> {
         let mut feeds = Self::all(node).await?.into_iter();
 
-        match feeds.find(|feed| feed.folder == folder && feed.album == album.hex()) {
+        match feeds.find(|feed| feed.folder == folder && feed.album == album.into()) {
             Some(feed) => Ok(feed),
             None => Self::begin(node, folder, album, None).await,
         }
@@ -81,7 +81,7 @@ impl FolderFeed {
 
         // A job keeps the id of an album that has been continued since.
         let find_running = move |node: &mut Node| {
-            let with_album = |(job, _): (Job, _)| Some((job.id, node.followed(job.album?).hex()));
+            let with_album = |(job, _): (Job, _)| Some((job.id, node.followed(job.album?).into()));
             jobs.into_iter().filter_map(with_album).collect::<Vec<_>>()
         };
         let running = node.with(find_running).await?;
@@ -113,7 +113,7 @@ impl FolderFeed {
 
     /// What the user has to be told first. `None` if they have agreed to all who would get the folder's next photo.
     fn open_question(&self, node: &Node) -> Result<Option<String>> {
-        let album = node.album(Some(&self.album))?;
+        let album = node.album(Some(&self.album.hex()))?;
         if self.agreement.covers(Feed::Automatic, node, album) {
             return Ok(None);
         }
@@ -128,7 +128,7 @@ impl FolderFeed {
     pub async fn require_consent(self, node: &Handle) -> Result<()> {
         let feed = self.clone();
         let find_question = move |node: &mut Node| {
-            let everybody = Agreement::to_everybody_in(node, node.album(Some(&feed.album))?);
+            let everybody = Agreement::to_everybody_in(node, node.album(Some(&feed.album.hex()))?);
             Ok::<_, Failure>(feed.open_question(node)?.map(|text| (text, everybody)))
         };
         let Some((text, everybody)) = node.with(find_question).await?? else { return Ok(()) };

@@ -37,7 +37,7 @@ pub struct GuestLine {
 pub struct Speaker {
     /// Ids of the link and its maker.
     pub link: String,
-    pub maker: String,
+    pub maker: Hex<UserId>,
     /// What stands for the browser in the album.
     pub browser: String,
     /// The time that a new comment gets.
@@ -49,7 +49,7 @@ impl Speaker {
         let line = |NoteView { id, user, note }| {
             let guest = album
                 .guest_behind(&file, note.at, user)
-                .filter(|it| it.link == self.link && user.hex() == self.maker)?;
+                .filter(|it| it.link == self.link && user == self.maker.0)?;
             let text =
                 Some(note.value?.strip_prefix(&guest.sign(""))?.to_owned()).filter(|text| text != HEART);
             Some((

@@ -14,8 +14,7 @@ pub fn entries_with_hashes(
 ) -> (Vec<ImageView>, Vec<String>) {
     let (mut found, mut missing) = (Vec::new(), Vec::new());
     for image in images {
-        let mut entries =
-            BlobHash::from_hex(&image.hash).map(|hash| entries_of_hash(&hash)).unwrap_or_default();
+        let mut entries = entries_of_hash(&image.hash);
         if entries.len() > 1 {
             entries.retain(|view| view.name == image.name);
         }

@@ -30,7 +30,7 @@ impl std::fmt::Debug for PageFields {
 /// Fields and images are taken out as they are read, so that [`PageInput::finish`] can refuse the rest.
 pub struct PageInput<'a> {
     pub node: &'a Snapshot,
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     fields: PageFields,
     images: Option<Vec<PageImage>>,
     pub sender: Access,
@@ -46,7 +46,7 @@ impl<'a> PageInput<'a> {
     pub fn new(
         node: &'a Snapshot,
         libraries: Vec<Address>,
-        album: Option<String>,
+        album: Option<AlbumLabel>,
         fields: PageFields,
         images: Option<Vec<PageImage>>,
     ) -> Self {
@@ -104,7 +104,7 @@ impl<'a> PageInput<'a> {
     }
 
     /// The album, as requests name it: never `None`.
-    pub fn album(&self) -> Result<Option<String>> {
+    pub fn album(&self) -> Result<Option<AlbumLabel>> {
         let no_album = || Failure::new(Code::NotFound, "no album is chosen", "open one under Albums");
         self.album.clone().map(Some).ok_or_else(no_album)
     }

@@ -32,9 +32,9 @@ pub struct AllAlbumsFlag {
 }
 
 impl AllAlbumsFlag {
-    /// The request's field `album`. The flag goes before `--album`, which a script may have been given for all its lines.
-    pub fn label(self, context: &Context<'_>) -> Option<String> {
-        if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() }
+    /// The request's album. The flag goes before `--album`, which a script may have been given for all its lines.
+    pub fn label(self, context: &Context<'_>) -> Option<AlbumLabel> {
+        if self.all_albums { Some(ALL_ALBUMS.into()) } else { context.album() }
     }
 
     /// What a hint adds to a command, so that it looks where the reply with this name has looked.
@@ -90,7 +90,7 @@ impl From<AlbumId> for Meant {
 }
 
 impl Meant {
-    pub async fn by(node: &Handle, label: Option<String>) -> Result<Self> {
+    pub async fn by(node: &Handle, label: Option<AlbumLabel>) -> Result<Self> {
         let is_all = label.as_deref() == Some(ALL_ALBUMS);
         let find = move |node: &mut Node| {
             if !is_all {
@@ -184,7 +184,7 @@ impl<'a> Shelf<'a> {
     pub fn shown_version(&self, at: usize, photo: BlobHash) -> Option<ShownVersion> {
         let album = self.albums[at];
         let mut version = stacks::current(self.node, album).shown_version(album, &photo)?;
-        let turn = self.photo(photo).turn_of(album, &BlobHash::from_hex(&version.hash)?);
+        let turn = self.photo(photo).turn_of(album, &version.hash.0);
 
         if turn % 180 != version.turn % 180 {
             std::mem::swap(&mut version.width, &mut version.height);
@@ -202,7 +202,7 @@ impl<'a> Shelf<'a> {
         let others =
             (0..self.albums.len()).filter(|at| at != own && self.albums[*at].has_file(&view.image.hash));
         let all = [*own].into_iter().chain(others).filter(|_| self.is_all).map(|at| self.albums[at]);
-        all.map(|album| HoldingAlbum { name: album.name().to_owned(), id: album.id().hex() }).collect()
+        all.map(|album| HoldingAlbum { name: album.name().to_owned(), id: album.id().into() }).collect()
     }
 
     /// The entries for a reply, in the same order.
@@ -223,7 +223,10 @@ impl<'a> Shelf<'a> {
     /// Gives an entry of one album the turn, the date and the stars that its photo has among all.
     pub fn with_newest_facts(&self, at: usize, mut entry: ImageEntry) -> ImageEntry {
         let may_differ = self.is_all && (entry.albums.len() != 1 || entry.stack.is_some());
-        let Some(file) = BlobHash::from_hex(&entry.hash).filter(|_| may_differ) else { return entry };
+        if !may_differ {
+            return entry;
+        }
+        let file = entry.hash.0;
         let album = self.albums[at];
 
         let mut top = file;

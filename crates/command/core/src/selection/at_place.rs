@@ -14,7 +14,7 @@ impl SelectFlags {
     pub async fn look_up(
         &mut self,
         node: &Handle,
-        album: Option<String>,
+        album: Option<AlbumLabel>,
         progress_sender: &ProgressSender,
     ) -> Result<()> {
         if let Some(matching) = &mut self.matching {

@@ -18,7 +18,7 @@ const LISTED_MAX: usize = 8;
 
 /// The names by which a request changes images.
 pub struct SharedNames {
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     names: Vec<String>,
     among: Among,
     are_for_deletion: bool,

@@ -8,6 +8,7 @@ use std::ops::Range;
 use std::path::{Path, PathBuf};
 
 use messages::{Code, Failure};
+use node::ids::AlbumLabel;
 use platform::disk::{self, Synced};
 use serde::{Deserialize, Serialize};
 use terminal::{Paint, clean};
@@ -36,7 +37,7 @@ pub struct SettingChange {
     /// For `watch_folder` and `export_folder`: the home and the album for which it was typed.
     folder_binding: Option<FolderBinding>,
     /// For `watch_folder`: the album that was named with `--album`.
-    typed_album: Option<String>,
+    typed_album: Option<AlbumLabel>,
 }
 
 /// The reply to a change.
@@ -104,7 +105,7 @@ impl SettingChange {
 
     /// For `watch_folder` with `--album`: the folder, that album, and the path of config.toml. Only a node can tell whether there is
     /// an album of that name, and who sees it.
-    pub fn typed_feed(&self) -> Option<(PathBuf, String, PathBuf)> {
+    pub fn typed_feed(&self) -> Option<(PathBuf, AlbumLabel, PathBuf)> {
         let folder = self.folder_binding.as_ref()?.folder.clone();
         Some((folder, self.typed_album.clone()?, self.file.clone()))
     }

@@ -6,6 +6,7 @@ use std::io::{self, ErrorKind, Write as _};
 use std::path::{Path, PathBuf};
 
 use messages::{Code, Failure};
+use node::ids::AlbumLabel;
 use serde::{Deserialize, Serialize};
 
 use crate::arguments::context::Context;
@@ -21,7 +22,7 @@ pub struct FolderBinding {
     /// Its path without links.
     pub home: PathBuf,
     /// The album's id. Until the folder is first watched, it is the name that was typed, if there was one. An exported folder has none.
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// Whether an exported folder also gets the albums of the household's other people. Only `config set` turns this on, because
     /// whoever wrote the setting with an older version has not chosen to put other people's private photos there.
     #[serde(default)]
@@ -49,7 +50,7 @@ impl FolderBinding {
     }
 
     /// The album, unless somebody has written another folder into config.toml since.
-    pub fn album_of(&self, folder: &Path) -> Option<String> {
+    pub fn album_of(&self, folder: &Path) -> Option<AlbumLabel> {
         self.album.clone().filter(|_| self.folder == folder)
     }
 

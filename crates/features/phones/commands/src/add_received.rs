@@ -21,13 +21,15 @@ use search_index::camera_facts;
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddReceived {
-    pub maker: String,
+    pub album: Hex<AlbumId>,
+    /// Who has made the connection.
+    pub maker: Hex<UserId>,
     /// It has all the files beneath it.
     pub folder: PathBuf,
     pub files: Vec<StagedFile>,
     /// The connection's label, and the albums whose place its album has taken.
     pub label: Option<String>,
-    pub former_albums: Vec<String>,
+    pub former_albums: Vec<Hex<AlbumId>>,
     pub agreement: Agreement,
     pub kind: ConnectionKind,
 }
@@ -110,7 +112,7 @@ async fn albums_of_moved_photos(
             let photos: Vec<BlobHash> =
                 film.partners.iter().filter_map(|hash| BlobHash::from_hex(hash)).collect();
             if photos.iter().all(|photo| own_album.images_of_blob(photo).is_empty())
-                && let Some(album) = photos.iter().find_map(|photo| album_with(node, &maker, photo))
+                && let Some(album) = photos.iter().find_map(|photo| album_with(node, maker, photo))
             {
                 albums.insert(film.path, album);
             }
@@ -145,7 +147,7 @@ impl AddReceived {
         let found_by = FoundBy::Phone { stated: stated.collect(), feed, agreement };
         let mut hashes = BTreeMap::new();
         let (report, _) = Box::pin(add.add_noting_hashes(
-            Some(id.hex()),
+            Some(id.into()),
             found_by,
             None,
             node,
@@ -156,7 +158,7 @@ impl AddReceived {
 
         let mut halves = Vec::new();
         for file in &self.files {
-            let own = hashes.get(&file.path.display().to_string()).and_then(|hash| BlobHash::from_hex(hash));
+            let own = hashes.get(&file.path.display().to_string()).map(|hash| hash.0);
             halves.extend(file.partners.iter().filter_map(|other| Some([own?, BlobHash::from_hex(other)?])));
         }
         if !halves.is_empty() {
@@ -164,7 +166,7 @@ impl AddReceived {
         }
 
         let fates = &mut outcome.fates;
-        fates.extend(hashes.into_iter().map(|(path, hash)| (path.into(), Fate::Added(hash))));
+        fates.extend(hashes.into_iter().map(|(path, hash)| (path.into(), Fate::Added(hash.hex()))));
         fates.extend(report.removed.iter().map(|file| (PathBuf::from(&file.path), Fate::Removed)));
         for (reason, paths) in &report.passed_over {
             fates.extend(paths.iter().map(|path| (PathBuf::from(path), Fate::Refused(reason.clone()))));
@@ -187,14 +189,14 @@ impl Command for AddReceived {
     const IS_UNATTENDED: bool = true;
     changes_album!();
 
-    type Scope = OfAlbum;
+    type Scope = OfHome;
     type Reply = ReceivedFates;
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let strip_gps = call.node.strip_gps.is_on().await;
-        let album = call.album.clone().unwrap_or_default();
+        let album = self.album;
         let maker = self.maker.clone();
-        let id = call.node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
+        let id = call.node.with(move |node| shared_album(node, album, maker).map(Album::id)).await??;
 
         // The gate would hold the files back too, but only after their places have been noted.
         self.agreement.require(self.kind.feed(), call.node, id).await?;
@@ -220,7 +222,7 @@ impl Command for AddReceived {
             let films: Vec<PathBuf> = paths.extract_if(.., |path| *path == film).collect();
 
             // The user has put the film's photo there, for all who see that album.
-            let consent = (Feed::ByHand, everybody_in(call.node, album.hex()).await?);
+            let consent = (Feed::ByHand, everybody_in(call.node, album.into()).await?);
             Box::pin(self.add_to(album, consent, films, &mut outcome, call.node, call.progress)).await?;
         }
         let consent = (self.kind.feed(), self.agreement.clone());

@@ -10,7 +10,7 @@ use commands_core::prelude::*;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AlbumFolder {
     /// Id of the connection's maker, who must be logged in.
-    pub maker: String,
+    pub maker: Hex<UserId>,
     /// Empty for the list of albums.
     pub path: Vec<String>,
     /// Lists all files beneath an album's folder in place of what is in it. Their names are paths then.
@@ -19,7 +19,7 @@ pub struct AlbumFolder {
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FolderEntries {
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// None if there is no such folder.
     pub entries: Vec<FolderEntry>,
 }
@@ -31,7 +31,7 @@ pub struct FolderEntry {
     /// Its time since 1970; of a folder, that of its newest file.
     pub seconds: u64,
     /// `None` for a folder.
-    pub hash: Option<String>,
+    pub hash: Option<Hex<BlobHash>>,
     /// Upright width and height.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sides: Option<(u32, u32)>,
@@ -56,7 +56,7 @@ fn entries_in(node: &Snapshot, album: &Album, folder: &[String], is_deep: bool) 
             entry.size = entry.size.saturating_add(image.size);
         } else {
             entry.size = image.size;
-            entry.hash = Some(image.hash.hex());
+            entry.hash = Some(image.hash.into());
             entry.sides = sides.get(&image.hash).copied();
         }
         *time = image.time.max(std::mem::take(time));
@@ -79,7 +79,7 @@ impl Command for AlbumFolder {
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let list = move |node: &Snapshot| {
-            if node.engine.me().is_none_or(|me| me.author.user().hex() != self.maker) {
+            if node.engine.me().is_none_or(|me| me.author.user() != self.maker.0) {
                 return Err(edit_failure(EditError::NoUser));
             }
             let is_shown = |album: &&Album| {
@@ -101,7 +101,7 @@ impl Command for AlbumFolder {
             let album = names.position(|name| name == *wanted).map(|index| albums[index]);
             Ok(album
                 .map(|it| FolderEntries {
-                    album_id: it.id().hex(),
+                    album_id: it.id().into(),
                     entries: entries_in(node, it, folder, self.is_deep),
                 })
                 .unwrap_or_default())

@@ -108,9 +108,9 @@ fn new_password() -> String {
 }
 
 /// Ids of the albums that phones were connected to, the newest last. Older programs noted them only in the connections.
-fn albums_of_phones(record: &Record) -> Vec<String> {
+fn albums_of_phones(record: &Record) -> Vec<Hex<AlbumId>> {
     let phones = record.connections.iter().filter(|connection| connection.kind == ConnectionKind::Phone);
-    let mut albums: Vec<String> = phones.filter_map(|phone| phone.album.clone()).collect();
+    let mut albums: Vec<Hex<AlbumId>> = phones.filter_map(|phone| phone.album.clone()).collect();
     albums.retain(|album| !record.phone_albums.contains(album));
     albums.extend(record.phone_albums.iter().cloned());
     albums
@@ -156,24 +156,24 @@ fn to_renew<'a>(record: &'a mut Record, id: &str, kind: ConnectionKind) -> Resul
 /// made if need be. If others may see an album of that name, it is `camera 2`, and so on. The album is then set up for phones.
 async fn private_album(
     node: &Handle,
-    maker: String,
-    earlier: Vec<String>,
+    maker: Hex<UserId>,
+    earlier: Vec<Hex<AlbumId>>,
     progress_sender: &ProgressSender,
-) -> Result<String> {
+) -> Result<Hex<AlbumId>> {
     let choose = move |node: &mut Node| {
         let is_private = |album: &&Album| {
-            let may_add = shared_album(node, &album.id().hex(), &maker).is_ok();
+            let may_add = shared_album(node, album.id().into(), maker).is_ok();
             may_add && upload_audience_text(Feed::Automatic, node, album).is_none()
         };
-        let mut earlier = earlier.iter().rev().filter_map(|id| node.engine.album(&AlbumId::from_hex(id)?));
+        let mut earlier = earlier.iter().rev().filter_map(|id| node.engine.album(id));
         if let Some(album) = earlier.find(is_private) {
-            return (Some(album.id().hex()), album.name().to_owned(), node.current_album);
+            return (Some(Hex(album.id())), album.name().to_owned(), node.current_album);
         }
 
         let (mut name, mut number) = (DEFAULT_ALBUM.to_owned(), 1);
         loop {
             let named: Vec<&Album> = node.engine.albums().filter(|album| album.name() == name).collect();
-            let private = named.iter().copied().find(is_private).map(|album| album.id().hex());
+            let private = named.iter().copied().find(is_private).map(|album| Hex(album.id()));
             if private.is_some() || named.is_empty() {
                 return (private, name, node.current_album);
             }
@@ -227,8 +227,8 @@ impl Command for Connect {
             let user = node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?.author.user();
             let album = album.map(|label| node.album(Some(&label))).transpose()?;
             album.map(|album| require_right(node, album)).transpose()?;
-            let album = album.map(|album| album.id().hex());
-            Ok::<_, Failure>((album, user.hex(), node.lan_address, node.config.mdns))
+            let album = album.map(|album| Hex(album.id()));
+            Ok::<_, Failure>((album, Hex(user), node.lan_address, node.config.mdns))
         };
         let (mut album, maker, lan, has_name) = call.node.with(look).await??;
         let mut former_albums = Vec::new();

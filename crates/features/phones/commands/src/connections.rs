@@ -74,7 +74,7 @@ pub struct ConnectionEntry {
     pub label: Option<String>,
     /// The album that gets its files.
     pub album: Option<String>,
-    pub album_id: Option<String>,
+    pub album_id: Option<Hex<AlbumId>>,
     /// Who else sees them there; `null` if the album takes none.
     pub audience: Option<AlbumAudience>,
     /// Who may see them besides.
@@ -176,7 +176,7 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
 
     let add_further = move |node: &mut Node| {
         for entry in &mut entries {
-            let album = entry.album_id.as_deref().and_then(|id| node.album(Some(id)).ok());
+            let album = entry.album_id.and_then(|id| node.album(Some(&id.hex())).ok());
             entry.further =
                 album.map(|album| FurtherAudience::of(entry.kind.feed(), node, album)).unwrap_or_default();
         }
@@ -186,8 +186,7 @@ pub(super) async fn entries(node: &Handle, record: Record) -> Result<Vec<Connect
 
     let add_albums = move |node: &Snapshot| {
         for (entry, is_closed) in entries.iter_mut().zip(closed) {
-            let id = entry.album_id.as_deref().and_then(AlbumId::from_hex);
-            let Some(album) = id.and_then(|id| node.engine.album(&id)) else { continue };
+            let Some(album) = entry.album_id.and_then(|id| node.engine.album(&id)) else { continue };
             entry.album = Some(album.name().to_owned());
             if is_closed {
                 continue;
@@ -220,7 +219,7 @@ impl ConnectionEntry {
             id: connection.id.clone(),
             kind: connection.kind,
             label: connection.label.clone(),
-            album: connection.album.as_deref().map(human::short_id),
+            album: connection.album.map(|id| human::short_id(&id.hex())),
             album_id: connection.album.clone(),
             audience: None,
             further: FurtherAudience::default(),

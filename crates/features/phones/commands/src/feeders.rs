@@ -31,14 +31,14 @@ pub struct PhoneWarning {
 
 /// An album that a request is about to share, with the ids of the connections and watched folders that the warning names.
 pub struct FedAlbum {
-    album: String,
+    album: Hex<AlbumId>,
     feeds: Vec<String>,
     audience_before: Agreement,
     was_asked: bool,
 }
 
-pub(super) async fn everybody_in(node: &Handle, album: String) -> Result<Agreement> {
-    node.with(move |node| Ok(Agreement::to_everybody_in(node, node.album(Some(&album))?))).await?
+pub(super) async fn everybody_in(node: &Handle, album: Hex<AlbumId>) -> Result<Agreement> {
+    node.with(move |node| Ok(Agreement::to_everybody_in(node, node.album(Some(&album.hex()))?))).await?
 }
 
 impl PhoneWarning {
@@ -60,7 +60,7 @@ impl PhoneWarning {
             SharedAlbum::ForNewPhone(album) => (ConnectionKind::Phone, album, "Connect it?"),
             SharedAlbum::OfConnection(id) => {
                 let connection = find_connection(node, &id).await.ok()??;
-                (connection.kind, connection.album?, "Let its files in?")
+                (connection.kind, connection.album?.into(), "Let its files in?")
             }
             _ => return None,
         };
@@ -146,16 +146,20 @@ impl Feeders {
     }
 
     /// The album's id, and what adds to it.
-    async fn find(self, album_label: Option<String>, node: &Handle) -> Result<(String, ConnectionList)> {
+    async fn find(
+        self,
+        album_label: Option<AlbumLabel>,
+        node: &Handle,
+    ) -> Result<(Hex<AlbumId>, ConnectionList)> {
         let label = match &self.link {
-            Some(link) => Some(publish_commands::album_of_link(node, link).await?),
+            Some(link) => Some(publish_commands::album_of_link(node, link).await?.into()),
             None => album_label,
         };
         let describe = move |node: &mut Node| {
             let album = node.album(label.as_deref())?;
             let further = FurtherAudience::of(Feed::Automatic, node, album);
             let is_fed_elsewhere = may_be_fed_elsewhere(node, album);
-            Ok::<_, Failure>((album.id().hex(), album.name().to_owned(), further, is_fed_elsewhere))
+            Ok::<_, Failure>((Hex(album.id()), album.name().to_owned(), further, is_fed_elsewhere))
         };
         let (id, name, further, is_fed_elsewhere) = node.with(describe).await??;
 

@@ -19,10 +19,10 @@ use commands_core::prelude::*;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ReviewKept {
     /// Ids of the album and of the connection's maker.
-    pub album: String,
-    pub maker: String,
+    pub album: Hex<AlbumId>,
+    pub maker: Hex<UserId>,
     /// Ids of the albums whose place the album has taken. What was removed from them counts too.
-    pub former_albums: Vec<String>,
+    pub former_albums: Vec<Hex<AlbumId>>,
     pub files: Vec<KeptFile>,
 }
 
@@ -30,8 +30,8 @@ pub struct ReviewKept {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct FindMoved {
     /// Id of the connection's maker.
-    pub maker: String,
-    pub hash: String,
+    pub maker: Hex<UserId>,
+    pub hash: Hex<BlobHash>,
     /// Whether any album counts, also one from which the file was removed.
     pub or_removed: bool,
 }
@@ -48,7 +48,7 @@ impl Command for ReviewKept {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let ReviewKept { album, maker, former_albums, files } = self;
         let strip_gps = call.node.strip_gps.is_on().await;
-        let id = call.node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
+        let id = call.node.with(move |node| shared_album(node, album, maker).map(Album::id)).await??;
 
         let handle = call.node.clone();
         let hashes_of = move |file: &KeptFile| {
@@ -65,7 +65,7 @@ impl Command for ReviewKept {
         let hashes: Vec<Vec<BlobHash>> = blocking(move || files.iter().map(hashes_of).collect()).await;
 
         let mut removed = Vec::new();
-        for album in former_albums.iter().filter_map(|former| AlbumId::from_hex(former)).chain([id]) {
+        for album in former_albums.iter().map(|former| former.0).chain([id]) {
             removed.push(node::purge::removed_files(call.node, album, Undos::Count).await?);
         }
         let judge = move |node: &Snapshot| {
@@ -87,15 +87,15 @@ impl Command for ReviewKept {
 }
 
 /// An album that has this file, and to which the maker of a connection may add.
-pub(super) fn album_with(node: &Node, maker: &str, file: &BlobHash) -> Option<AlbumId> {
+pub(super) fn album_with(node: &Node, maker: Hex<UserId>, file: &BlobHash) -> Option<AlbumId> {
     let mut albums = node.engine.albums().filter(|album| !album.images_of_blob(file).is_empty());
-    albums.find(|album| shared_album(node, &album.id().hex(), maker).is_ok()).map(Album::id)
+    albums.find(|album| shared_album(node, album.id().into(), maker).is_ok()).map(Album::id)
 }
 
 /// An album that has this file or had it, if the maker of a connection is logged in.
-async fn album_that_has_or_had(node: &Handle, maker: String, file: BlobHash) -> Result<Option<AlbumId>> {
+async fn album_that_has_or_had(node: &Handle, maker: Hex<UserId>, file: BlobHash) -> Result<Option<AlbumId>> {
     let look = move |node: &mut Node| {
-        let is_maker = node.user().is_some_and(|user| user.hex() == maker);
+        let is_maker = node.user().is_some_and(|user| user == maker.0);
         let albums = node.engine.albums().filter(|_| is_maker);
         albums.map(|album| (album.id(), !album.images_of_blob(&file).is_empty())).collect::<Vec<_>>()
     };
@@ -119,10 +119,10 @@ impl Command for FindMoved {
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let FindMoved { maker, hash, or_removed } = self;
-        let found = match BlobHash::from_hex(&hash) {
-            Some(file) if or_removed => album_that_has_or_had(call.node, maker, file).await?,
-            Some(file) => call.node.with(move |node| album_with(node, &maker, &file)).await?,
-            None => None,
+        let file = hash.0;
+        let found = match or_removed {
+            true => album_that_has_or_had(call.node, maker, file).await?,
+            false => call.node.with(move |node| album_with(node, maker, &file)).await?,
         };
 
         let Some(album) = found else {
@@ -132,7 +132,7 @@ impl Command for FindMoved {
                 "somebody has removed it",
             ));
         };
-        Ok(FolderEntries { album_id: album.hex(), entries: Vec::new() })
+        Ok(FolderEntries { album_id: album.into(), entries: Vec::new() })
     }
 }
 
@@ -151,7 +151,7 @@ pub async fn delete_purged(node: &Handle, album: AlbumId, purged: BTreeMap<BlobH
 
     let delete = move || {
         let connections = folder.read().unwrap_or_default().connections;
-        for connection in connections.iter().filter(|connection| connection.album == Some(album.hex())) {
+        for connection in connections.iter().filter(|connection| connection.album == Some(album.into())) {
             let files = std::fs::read_dir(dav::TreeFolder(folder.connection(&connection.id)).files());
             for path in files.into_iter().flatten().flatten().map(|entry| entry.path()) {
                 // What cannot be deleted now goes at the next review of the kept files.

@@ -9,7 +9,7 @@ pub struct WatchedFolderEntry {
     pub folder: String,
     /// The album that gets its files.
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// Who else sees them there, in words; `null` if nobody does.
     pub seen_by: Option<String>,
     /// Whether its files wait until the user agrees to that.
@@ -24,7 +24,7 @@ impl WatchedFolderEntry {
     }
 
     fn of(node: &Node, feed: FolderFeed) -> Option<Self> {
-        let album = node.album(Some(&feed.album)).ok()?;
+        let album = node.album(Some(&feed.album.hex())).ok()?;
         Some(WatchedFolderEntry {
             album: album.name().to_owned(),
             seen_by: upload_audience_text(Feed::Automatic, node, album),

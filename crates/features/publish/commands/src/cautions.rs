@@ -115,7 +115,7 @@ impl Usage {
 
 /// A link that is not made yet.
 pub(super) struct Plan {
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     pub select: SelectFlags,
     pub grant: Grant,
 }

@@ -231,7 +231,7 @@ impl Command for ChangeLink {
         self.dry_run
     }
 
-    fn given_originals(&self, _album: Option<String>) -> Option<GivenOriginals> {
+    fn given_originals(&self, _album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         (self.originals == Some(true) && !self.dry_run).then_some(GivenOriginals::ByLink(self.id.clone()))
     }
 
@@ -311,7 +311,7 @@ impl ChangeLink {
         let mut search = SelectFlags { matching: self.select.matching.clone(), ..SelectFlags::default() };
         if search.matching.is_some() {
             let (_, link) = LinkFiles::find_live(node, &self.id).await?;
-            search.look_up(node, Some(link.album), progress_sender).await?;
+            search.look_up(node, Some(link.album.into()), progress_sender).await?;
         }
         Ok(search.doubts())
     }
@@ -328,7 +328,7 @@ impl ChangeLink {
 
         // A mistyped name or place fails here, and does not empty the link.
         let mut told = self.select.clone();
-        told.look_up(node, Some(album.hex()), progress_sender).await?;
+        told.look_up(node, Some(album.into()), progress_sender).await?;
         let check = move |node: &Snapshot| {
             let album = album_here(node, album)?;
             told.find(node, album)?;

@@ -170,7 +170,7 @@ pub async fn catch_up(
     let (deadline, mut behind) = (tokio::time::Instant::now() + wait, Vec::new());
     for files in LinkFiles::all(&folder_of(node).await?).await {
         if let Ok(Some(link)) = files.link().await
-            && link.album == album.hex()
+            && link.album == album.into()
         {
             let work = async {
                 update(node, &files, &files.wait_for_turn().await?, Care::Changes, progress_sender).await?;

@@ -55,7 +55,7 @@ async fn write_file(folder: &GalleryFolder, name: &'static str, bytes: Vec<u8>) 
 }
 
 /// The id of the album that a link of this machine shows.
-pub async fn album_of_link(node: &Handle, typed_id: &str) -> Result<String> {
+pub async fn album_of_link(node: &Handle, typed_id: &str) -> Result<Hex<AlbumId>> {
     let (_, link) = link::LinkFiles::find_live(node, typed_id).await?;
     Ok(link.album)
 }

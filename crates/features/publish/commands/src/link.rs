@@ -26,8 +26,8 @@ const LOCK_RETRY: Duration = Duration::from_millis(100);
 pub(super) struct Link {
     pub id: String,
     /// Ids of the album and of the user.
-    pub album: String,
-    pub maker: String,
+    pub album: Hex<AlbumId>,
+    pub maker: Hex<UserId>,
     pub label: Option<String>,
     pub place: Place,
     /// The place's address for browsers, with a slash at its end.

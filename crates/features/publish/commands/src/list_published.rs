@@ -102,7 +102,7 @@ pub struct PublishedLink {
     pub id: String,
     pub url: String,
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub label: Option<String>,
     pub place: String,
     pub has_password: bool,
@@ -199,7 +199,7 @@ impl Command for Publications {
             let albums = node.entered_albums.iter().filter(|id| chosen.is_none_or(|chosen| chosen == **id));
             let albums = albums.filter_map(|id| node.engine.album(id));
             let told = albums.flat_map(|album| AlbumAudience::of(node, album).links);
-            Ok::<_, Failure>((chosen.map(|id| id.hex()), told.collect()))
+            Ok::<_, Failure>((chosen.map(Hex), told.collect()))
         };
         let (chosen, elsewhere) = call.node.with(look).await??;
         let (mut list, mut failure) = (PublishedList { elsewhere, ..PublishedList::default() }, None);
@@ -247,7 +247,7 @@ impl Command for Publications {
                 list.ended.push(link.id);
                 continue;
             };
-            let album = told.map_or_else(|| human::short_id(&link.album), |it| it.album);
+            let album = told.map_or_else(|| human::short_id(&link.album.hex()), |it| it.album);
             let link = with_present_names(call.node, link).await?;
             list.links.push(PublishedLink::new(&link, album, files.status().await).with_intake(&files).await);
         }
@@ -269,7 +269,7 @@ impl Command for Publications {
             list.elsewhere.extend(end_elsewhere(call.node, told, self.forget).await?);
             list.given_up.push(id);
         }
-        list.outside = crate::answering::outside_album::read(call.node, chosen).await?;
+        list.outside = crate::answering::outside_album::read(call.node, chosen.map(AlbumLabel::from)).await?;
         Ok(list)
     }
 }
@@ -280,7 +280,7 @@ async fn end_elsewhere(node: &Handle, told: Publication, forgets: bool) -> Resul
     retract(node, told.album_id.clone(), told.id.clone(), retraction).await?;
 
     node.with(move |node| {
-        let album = node.album(Some(&told.album_id)).ok()?;
+        let album = node.album(Some(&told.album_id.hex())).ok()?;
         AlbumAudience::of(node, album).links.into_iter().find(|link| link.id == told.id)
     })
     .await
@@ -293,7 +293,7 @@ async fn with_present_names(node: &Handle, mut link: Link) -> Result<Link> {
     }
 
     node.read_snapshot(move |node| {
-        let Ok(album) = node.album(Some(&link.album)) else { return link };
+        let Ok(album) = node.album(Some(&link.album.hex())) else { return link };
         for (name, key) in link.select.people.iter_mut().zip(&link.people) {
             if let Some(person) = album.people().of_key(key) {
                 name.clone_from(&person.name);

@@ -11,12 +11,12 @@ pub async fn move_links(node: &Handle, way: Move) -> Result<()> {
         // A damaged link is reported as a job, and must not hold up the others.
         let Ok(Some(link)) = files.link().await else { continue };
 
-        let is_behind = link.album == way.archive.hex();
+        let is_behind = link.album == way.archive.into();
         if is_behind {
             way.announce(node, link.id.clone()).await?;
-            files.change(move |link| link.album = way.followed.hex()).await?;
+            files.change(move |link| link.album = way.followed.into()).await?;
         }
-        if is_behind || link.album == way.followed.hex() {
+        if is_behind || link.album == way.followed.into() {
             way.retract(node, link.id).await?;
         }
     }

@@ -163,7 +163,7 @@ impl Command for Publish {
         self.password = Some(password);
     }
 
-    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+    fn given_originals(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         self.originals.then_some(GivenOriginals::ByNewLink(album))
     }
 
@@ -183,7 +183,7 @@ impl Command for Publish {
         link.show_own_answers();
 
         // This is said before anything is sent, so that there is time to stop.
-        let plan = Plan { album: Some(link.album.clone()), select: link.select.clone(), grant: link.grant() };
+        let plan = Plan { album: Some(link.album.into()), select: link.select.clone(), grant: link.grant() };
         let limit = near_limit(call.node, &folder, &destination, Some(plan)).await?;
         if let Some(text) = limit.as_ref().map(|caution| caution.text()) {
             call.node.enqueue(move |node| node::news::warn(node, text));
@@ -240,7 +240,7 @@ impl Publish {
     /// Checks the request. Also returns the album's name.
     async fn into_link(
         self,
-        album_label: Option<String>,
+        album_label: Option<AlbumLabel>,
         node: &Handle,
         destination: Destination,
     ) -> Result<(Link, String)> {

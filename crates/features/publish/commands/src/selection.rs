@@ -27,8 +27,9 @@ pub(super) async fn add_missing_keys(node: &Handle, files: &LinkFiles, link: &mu
 
     let album = link.album.clone();
     let select = link.select.clone();
-    let look_up =
-        move |node: &Snapshot| node.album(Some(&album)).ok().map(|album| keys_of_people(album, &select));
+    let look_up = move |node: &Snapshot| {
+        node.album(Some(&album.hex())).ok().map(|album| keys_of_people(album, &select))
+    };
     let Some(keys) = node.read_snapshot(look_up).await? else { return Ok(()) };
 
     link.people.clone_from(&keys);

@@ -169,7 +169,7 @@ async fn is_updated(node: Handle, files: LinkFiles) -> bool {
 /// A link's flags, with the files that their `--place` and `--match` find now.
 async fn look_up_flags(node: &Handle, link: &Link, progress_sender: &ProgressSender) -> Result<SelectFlags> {
     let mut flags = link.select.clone();
-    flags.look_up(node, Some(link.album.clone()), progress_sender).await?;
+    flags.look_up(node, Some(link.album.into()), progress_sender).await?;
     Ok(flags)
 }
 

@@ -57,7 +57,7 @@ pub struct VisitorPhoto {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct WithheldPhoto {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub why: Withheld,
 }
 
@@ -79,7 +79,7 @@ impl Command for ViewLink {
             Some(id) => Some(Arc::new(LinkFiles::find_live(call.node, id).await?.1)),
             None => None,
         };
-        let label = link.as_ref().map(|link| link.album.clone()).or(call.album);
+        let label = link.as_ref().map(|link| link.album.into()).or(call.album);
         let album = call.node.with(move |node| node.album_id(label.as_deref())).await??;
 
         let mut photos = Vec::new();

@@ -50,13 +50,13 @@ pub(super) async fn standing(node: &Handle, link: &Link) -> Result<Option<(Album
     }
     let (id, album, maker) = (link.id.clone(), link.album.clone(), link.maker.clone());
     let link_changes = link.changes.made;
-    node.with(move |node| match shared_album(node, &album, &maker) {
+    node.with(move |node| match shared_album(node, album, maker) {
         Ok(album) => {
             let albums = library_with(node, album).into_iter();
             let relevant = albums.filter(|it| it.id() == album.id() || it.has_notes_in(Field::Top));
             let ops: u64 = relevant.map(Album::received).sum();
 
-            Ok(has_permit(album, &id, &maker).then(|| (album.id(), ops + link_changes)))
+            Ok(has_permit(album, &id, maker).then(|| (album.id(), ops + link_changes)))
         }
         Err(failure) if failure.code == Code::Denied => Ok(None),
         Err(failure) => Err(failure),
@@ -150,7 +150,7 @@ impl Outgoing {
             Some(link) => link.select.clone(),
             None => SelectFlags { stacks: true, ..SelectFlags::default() },
         };
-        let looked_up = select.look_up(node, Some(id.hex()), progress_sender).await.map(|()| select);
+        let looked_up = select.look_up(node, Some(id.into()), progress_sender).await.map(|()| select);
 
         let read = move |node: &Snapshot| {
             let album = album_here(node, id)?;
@@ -188,7 +188,7 @@ impl Outgoing {
 
         let withheld = withheld
             .into_iter()
-            .map(|(view, why)| WithheldPhoto { hash: view.image.hash.hex(), name: view.name, why })
+            .map(|(view, why)| WithheldPhoto { hash: view.image.hash.into(), name: view.name, why })
             .collect();
         Ok(Outgoing { heading, withheld, problem })
     }

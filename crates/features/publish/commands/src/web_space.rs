@@ -86,7 +86,7 @@ pub struct ManageWebSpace {
 pub enum WebSpaceDeed {
     /// With an album, the cautions count a new link to it.
     Show {
-        album: Option<String>,
+        album: Option<AlbumLabel>,
         chosen: Option<ChosenPhotos>,
     },
     /// `None` is the remembered one.

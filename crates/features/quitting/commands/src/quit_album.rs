@@ -55,7 +55,7 @@ pub struct QuitAlbum {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct QuitQuestion {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// Whether the album's history is on this machine. Without it the members cannot be told.
     pub here: bool,
     pub deleted: bool,
@@ -79,7 +79,7 @@ pub struct QuitQuestion {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct QuitReport {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// The bytes of the files that were deleted.
     pub bytes: u64,
     /// The names of the images that were set aside, and that no other member's machine was known to have.
@@ -126,7 +126,7 @@ impl Command for QuitAlbum {
 
         let (id, is_shared) = find_album(call.node, call.album).await?;
         if is_shared && !matches!(self.consent, Consent::Quit { .. }) {
-            let sync = Sync { timeout_ms: SYNC_MS, quiet: true, one_copy: false }.in_album(Some(id.hex()));
+            let sync = Sync { timeout_ms: SYNC_MS, quiet: true, one_copy: false }.in_album(Some(id.into()));
             Box::pin(sync.run(call.node, call.progress)).await?;
         }
         // Later lists tell whether the quit was confirmed.
@@ -178,7 +178,7 @@ impl Command for QuitAlbum {
 
 /// Finds the album, also if only the central server lists it, and checks that the user may quit it. Also returns whether it has
 /// other members.
-async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, bool)> {
+async fn find_album(node: &Handle, label: Option<AlbumLabel>) -> Result<(AlbumId, bool)> {
     let find = move |node: &mut Node| {
         node.engine.me().ok_or_else(|| edit_failure(EditError::NoUser))?;
         let id = match (node.album_id(label.as_deref()), &label) {
@@ -215,11 +215,11 @@ impl QuitQuestion {
         let Some(album) = node.engine.album(&id).filter(|album| album.has_genesis()) else {
             let listed = node.central.listed_albums.iter().find(|listed| listed.album == id);
             let album = listed.map_or_else(|| human::short_id(&id.hex()), |listed| listed.name.clone());
-            return Self { album, album_id: id.hex(), ..Self::default() };
+            return Self { album, album_id: id.into(), ..Self::default() };
         };
         let (engine, plan) = (&node.engine, node::albums::plan_quit(node, album));
         let (name, deleted) = (album.name().to_owned(), album.is_deleted());
-        let mut question = Self { album: name, album_id: id.hex(), here: true, deleted, ..Self::default() };
+        let mut question = Self { album: name, album_id: id.into(), here: true, deleted, ..Self::default() };
         let is_going =
             |file: &BlobHash| engine.is_here(file) && plan.other_use(engine, file) == OtherUse::None;
         let mut freed: BTreeMap<BlobHash, u64> = plan.files().filter(|(file, _)| is_going(file)).collect();
@@ -320,7 +320,7 @@ impl QuitQuestion {
         let offer = self.only_here.offer(&self.album);
         failure.hint.extend(offer.lines().map(|line| format!("; {line}")));
 
-        let confirmed = QuitAlbum { consent: self.consent() }.in_album(Some(self.album_id.clone()));
+        let confirmed = QuitAlbum { consent: self.consent() }.in_album(Some(self.album_id.into()));
         let otherwise = Otherwise::Stop("nothing was changed".to_owned());
         Question::about(self, "Quit the album?", confirmed, otherwise).attached_to(failure)
     }

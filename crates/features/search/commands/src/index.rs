@@ -179,7 +179,7 @@ impl Index {
     /// Fails with a question if this would download the model, and the user has not agreed. `describe` makes the question's facts.
     pub(super) fn require_agreement<Facts: ReplyType>(
         &self,
-        album: Option<String>,
+        album: Option<AlbumLabel>,
         model: &Files,
         describe: fn(IndexQuestion) -> Facts,
     ) -> Result<()> {

@@ -86,7 +86,7 @@ impl Command for Search {
         let mut album = call.album;
         if let Some((position, id)) = attached_album(call.node, &words).await? {
             words.remove(position);
-            album = Some(id.hex());
+            album = Some(id.into());
         }
 
         let meant = Meant::by(call.node, album).await?;

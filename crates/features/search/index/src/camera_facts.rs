@@ -37,7 +37,7 @@ pub async fn read(
 ) -> Vec<PlaceAndCamera> {
     let file_and_top = |image: &ImageEntry| {
         let top = image.stack.as_ref().map_or(&image.hash, |place| &place.top);
-        [&image.hash, top].map(|hash| BlobHash::from_hex(hash).unwrap_or(BlobHash([0; 32])))
+        [&image.hash, top].map(|hash| hash.0)
     };
     let pairs: Vec<[BlobHash; 2]> = images.iter().map(file_and_top).collect();
     let mut files = pairs.concat();

@@ -81,7 +81,7 @@ impl Names {
 }
 
 /// The towns, regions and countries of the photos whose positions have been read so far: Tab does not wait for the others.
-async fn place_names(node: &Handle, label: Option<String>) -> Result<Vec<String>> {
+async fn place_names(node: &Handle, label: Option<AlbumLabel>) -> Result<Vec<String>> {
     let album = node.with(move |node| node.album(label.as_deref()).map(Album::id)).await??;
     let atlas = search_index::places::atlas(node, album).await?;
     Ok(blocking(move || atlas.names()).await)

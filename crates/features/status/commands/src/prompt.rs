@@ -14,7 +14,7 @@ pub struct PromptFacts {
     pub user: Option<String>,
     pub album: Option<String>,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub album_id: Option<String>,
+    pub album_id: Option<Hex<AlbumId>>,
     /// Connected devices of the album's members.
     pub peers: u64,
     /// Images that are missing here and can come now: they are being downloaded, or a connected device has them.
@@ -57,7 +57,7 @@ impl Command for Prompt {
             PromptFacts {
                 user: account.map(|account| account.name.clone()),
                 album: album.map(|album| album.name().to_owned()),
-                album_id: album_id.map(|id| id.hex()),
+                album_id: album_id.map(Hex::from),
                 peers: node.engine.linked().filter(|(_, user)| is_member(user)).count() as u64,
                 fetching,
                 making: stage_result_percent.filter(|percent| *percent < 100),
@@ -73,7 +73,7 @@ impl Command for Prompt {
 
 /// Each prompt keeps its own album, so that nothing typed in another window changes where a line goes. An album that is not here any
 /// more, because the user has quit it, counts as none.
-pub(super) async fn album_of_prompt(node: &Handle, label: Option<String>) -> Result<Option<AlbumId>> {
+pub(super) async fn album_of_prompt(node: &Handle, label: Option<AlbumLabel>) -> Result<Option<AlbumId>> {
     node.with(move |node| node.album_id(label.as_deref()).ok().map(|id| node.followed(id))).await
 }
 

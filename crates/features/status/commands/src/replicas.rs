@@ -42,9 +42,9 @@ pub struct Replica {
     /// That hash of each peer whose last gossip message was lost.
     pub lost_heads: BTreeSet<String>,
     /// The hashes of the images whose files are here.
-    pub files: BTreeSet<String>,
+    pub files: BTreeSet<Hex<BlobHash>>,
     /// The hashes of the images whose files this node still wants.
-    pub wanted: BTreeSet<String>,
+    pub wanted: BTreeSet<Hex<BlobHash>>,
     /// Whether this node is about to merge edits, or to repair what was changed apart.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_merging: bool,
@@ -114,9 +114,9 @@ fn read_replica(node: &Snapshot, album: &Album, user: UserId) -> Replica {
 
     for file in album.entry_refs().map(|entry| entry.file()) {
         if node.engine.is_here(&file) {
-            replica.files.insert(file.hex());
+            replica.files.insert(file.into());
         } else if is_pending(node, &file) {
-            replica.wanted.insert(file.hex());
+            replica.wanted.insert(file.into());
         }
     }
     replica

@@ -232,7 +232,7 @@ impl Sync {
     /// Waits for the members, vaults and links of one album.
     async fn wait(
         self,
-        album_label: Option<String>,
+        album_label: Option<AlbumLabel>,
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<SyncReply> {

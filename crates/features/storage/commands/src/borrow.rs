@@ -8,11 +8,11 @@ use commands_core::prelude::*;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Borrow {
     /// The file's hash, hex.
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// What to call it in messages.
     pub name: String,
     /// The hash of the file that was sent before, and may be freed now.
-    pub done: Option<String>,
+    pub done: Option<Hex<BlobHash>>,
 }
 
 impl Command for Borrow {
@@ -24,9 +24,8 @@ impl Command for Borrow {
     type Reply = DoneMessage;
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
-        let no_hash = || Failure::new(Code::Usage, "that is no hash", "give 64 hex digits");
-        let blob = BlobHash::from_hex(&self.hash).ok_or_else(no_hash)?;
-        transfers::end_use(call.node, self.done.iter().filter_map(|hash| BlobHash::from_hex(hash)).collect());
+        let blob = self.hash.0;
+        transfers::end_use(call.node, self.done.iter().map(|hash| hash.0).collect());
         transfers::require(call.node, blob, &self.name, call.progress).await?;
         reply_done(format!("{} is here", self.name))
     }

@@ -77,14 +77,14 @@ impl Typed for FreeSpace {
     arguments_are!([Many(Image)].deleting());
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let album = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() };
+        let album = if self.all_albums { Some(ALL_ALBUMS.into()) } else { context.album() };
         Ok(DoorTask::Ask(self.in_album(album).into()))
     }
 }
 
 impl FreeSpace {
     /// The question about the user's own originals with these names.
-    fn question(self, album: Option<String>, names: &[String], consent: Consent) -> Question {
+    fn question(self, album: Option<AlbumLabel>, names: &[String], consent: Consent) -> Question {
         let text = format!(
             "Only one other member has a copy of {} that you added: {}\n\
              If that member removes you or loses the files, you cannot get them back.\n",

@@ -68,7 +68,7 @@ pub struct HolderList {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ImageHolders {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub size: u64,
     /// Number of machines that have it, this one included.
     pub copies: u32,
@@ -188,7 +188,7 @@ impl Command for Holders {
                 let verdict = custody.verdict(&blob);
                 let in_old_album = archives.with_more_places(&blob, &verdict).is_some();
                 let is_safe = further.is_safe(&blob, &verdict);
-                let found = Recoverable::with(&recoverable, &blob.hex());
+                let found = Recoverable::with(&recoverable, &blob.into());
                 let further_copy =
                     further.second_place(&blob, &verdict).or(found.map(|found| found.place.kind));
                 let safe_in_other_album = !is_safe
@@ -217,7 +217,7 @@ impl Command for Holders {
                         .collect(),
                     lost: losses.is_lost(&view),
                     name: view.name,
-                    hash: blob.hex(),
+                    hash: blob.into(),
                     size: view.image.size,
                     copies: verdict.homes,
                     computers: Some(verdict.computers),

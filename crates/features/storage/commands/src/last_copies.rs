@@ -22,7 +22,7 @@ const FETCHED_AT_ONCE: usize = 64;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 #[serde(rename_all = "kebab-case")]
 pub enum CutOff {
-    Member { album: Option<String>, user: String },
+    Member { album: Option<AlbumLabel>, user: String },
     Device(String),
 }
 

@@ -64,7 +64,7 @@ impl Typed for Arguments {
     const ALBUM_IN_HINTS: AlbumInHints = AlbumInHints::Never;
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
-        let album = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { context.album() };
+        let album = if self.all_albums { Some(ALL_ALBUMS.into()) } else { context.album() };
         let value = self.value.join(" ");
         let refuse = |why: &str, hint| Failure::new(Code::Usage, format!("{value:?} {why}"), hint);
         let set = match (self.setting, value.to_lowercase().as_str()) {
@@ -236,7 +236,11 @@ impl Command for Storage {
 
 impl Storage {
     /// Without the other homes of the household, which a page neither waits for nor shows to a phone.
-    pub async fn run_for_this_home(self, album_label: Option<String>, node: &Handle) -> Result<StorageUse> {
+    pub async fn run_for_this_home(
+        self,
+        album_label: Option<AlbumLabel>,
+        node: &Handle,
+    ) -> Result<StorageUse> {
         match self.set {
             None => {}
             Some(StorageChange::Limit(bytes)) => {

@@ -57,9 +57,9 @@ pub struct ContinuedAlbums {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct ContinuedAlbum {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub owner: String,
-    pub former_id: String,
+    pub former_id: Hex<AlbumId>,
     pub former_owner: String,
     /// False if the user had continued it before.
     pub created: bool,
@@ -384,9 +384,9 @@ fn report(node: &Node, old: AlbumId, new: AlbumId) -> Result<ContinuedAlbum> {
 
     Ok(ContinuedAlbum {
         album: successor.name().to_owned(),
-        album_id: new.hex(),
+        album_id: new.into(),
         owner: owner_of(successor),
-        former_id: old.id().hex(),
+        former_id: old.id().into(),
         former_owner: owner_of(old),
         handed_over: old.heir() == successor.owner(),
         images: (successor.image_count() - LaterTwins::of(successor).count()) as u64,

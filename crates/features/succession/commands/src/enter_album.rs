@@ -50,7 +50,7 @@ impl Typed for Arguments {
         let album = self.album.join(" ");
 
         if self.all_albums {
-            let albums = if self.album.is_empty() { Vec::new() } else { vec![album] };
+            let albums = if self.album.is_empty() { Vec::new() } else { vec![album.into()] };
             return Ok(DoorTask::Ask(
                 FollowAlbums { albums, all_albums: true, consent: Consent::Ask }.into(),
             ));
@@ -63,7 +63,7 @@ impl Typed for Arguments {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct EnterAlbum {
-    pub album: String,
+    pub album: AlbumLabel,
     /// Whether it may be an album that the user has quit. A service that starts with `--album` must not bring that back.
     pub may_return: bool,
     /// Whether `album` was typed as several words. If they name no album, they were too many.
@@ -82,7 +82,7 @@ reply_forms! {
 }
 
 impl EnterAlbum {
-    pub fn new(album: impl Into<String>) -> Self {
+    pub fn new(album: impl Into<AlbumLabel>) -> Self {
         Self { album: album.into(), may_return: false, is_unquoted: false, consent: Consent::Ask }
     }
 }
@@ -93,7 +93,7 @@ impl Command for EnterAlbum {
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("enter-album", |page| {
-        Ok(EnterAlbum::new(page.album()?.unwrap_or_default()).into())
+        Ok(EnterAlbum::new(page.album()?.as_deref().unwrap_or_default()).into())
     })];
 
     type Scope = OfHome;

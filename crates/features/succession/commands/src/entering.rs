@@ -38,7 +38,7 @@ pub(super) async fn enter(request: EnterAlbum, node: &Handle) -> Result<EnteredA
             let stays = request.consent == Consent::All && request.may_return && request.album.contains('@');
             let warning = match stays {
                 true => heir_warning::stay(node, id).await?,
-                false => heir_warning::warning_for(node, Some(id.hex())).await?,
+                false => heir_warning::warning_for(node, Some(id.into())).await?,
             };
             return Ok(EnteredAlbum { heir_warning: warning, ..entered });
         }
@@ -71,7 +71,7 @@ fn warn_of_disowned(entered: EnteredAlbum) -> EnteredAlbum {
 
 /// If an album is not here: those here that have its name.
 fn namesakes_here(node: &Snapshot, id: AlbumId) -> Vec<AlbumId> {
-    let listed = known_albums(node).into_iter().find(|entry| !entry.here && entry.album_id == id.hex());
+    let listed = known_albums(node).into_iter().find(|entry| !entry.here && entry.album_id == id.into());
     let Some(listed) = listed else { return Vec::new() };
 
     node.engine.albums_and_archives().filter(|album| album.name() == listed.name).map(Album::id).collect()

@@ -21,7 +21,7 @@ use commands_core::selection::page_image::PageImage;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FollowAlbums {
     /// Labels or ids. With `all_albums` one of them says whose offers are meant.
-    pub albums: Vec<String>,
+    pub albums: Vec<AlbumLabel>,
     pub all_albums: bool,
     pub consent: Consent,
 }
@@ -51,7 +51,7 @@ reply_forms! {
 impl FollowAlbums {
     /// The request after the user has said yes. It names just the albums that were shown.
     fn confirmed(question: &FollowQuestion) -> Self {
-        let albums = question.albums.iter().map(|album| album.album_id.clone()).collect();
+        let albums = question.albums.iter().map(|album| album.album_id.into()).collect();
         FollowAlbums { albums, all_albums: false, consent: Consent::All }
     }
 
@@ -192,7 +192,7 @@ pub(super) async fn follow(node: &Handle, albums: Vec<AlbumId>, consent: Consent
     if consent == Consent::All {
         for id in albums.iter().copied() {
             if let Some(old) = node.read_snapshot(move |node| album_whose_trash_opens(node, id)).await? {
-                Box::pin(require_yes_to_trash(node, Some(old.hex()))).await?;
+                Box::pin(require_yes_to_trash(node, Some(old.into()))).await?;
             }
         }
     }
@@ -258,12 +258,12 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
     let mut left_behind = Vec::new();
     if goes_back {
         let views = missing.iter().filter_map(|file| old.images_of_blob(file).pop());
-        left_behind.extend(views.map(|view| PageImage { hash: view.image.hash.hex(), name: view.name }));
+        left_behind.extend(views.map(|view| PageImage { hash: view.image.hash.into(), name: view.name }));
     }
 
     let album = FollowedAlbum {
         album: new.name().to_owned(),
-        album_id: id.hex(),
+        album_id: id.into(),
         owner: owner_of(new),
         former_owner: owner_of(old),
         role: rights::shown_role(node, new).to_string(),

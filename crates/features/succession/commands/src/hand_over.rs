@@ -62,7 +62,12 @@ impl HandOver {
         Ok(albums)
     }
 
-    async fn sign(self, album_label: Option<String>, node: &Handle, password: Secret) -> Result<HandedOver> {
+    async fn sign(
+        self,
+        album_label: Option<AlbumLabel>,
+        node: &Handle,
+        password: Secret,
+    ) -> Result<HandedOver> {
         let (heir, albums, reply) = node.with(move |node| self.plan(album_label.as_deref(), node)).await??;
         let root = unlock_account(node, &own_account(node).await?, &password).await?;
 
@@ -109,7 +114,7 @@ impl Command for HandOver {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let (request, label) = (self.clone(), call.album.clone());
         for id in call.node.with(move |node| request.with_closed_trash(label.as_deref(), node)).await?? {
-            Box::pin(require_yes_to_trash(call.node, Some(id.hex()))).await?;
+            Box::pin(require_yes_to_trash(call.node, Some(id.into()))).await?;
         }
         with_password(self.password.clone(), |password| {
             self.clone().sign(call.album.clone(), call.node, password)

@@ -8,7 +8,7 @@ use commands_core::prelude::*;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AlbumSplit {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// The members who use another album instead. Neither side gets the other's new photos.
     pub apart: Vec<String>,
     /// How many members besides the user use this album.
@@ -48,7 +48,7 @@ fn of_album(node: &Snapshot, album: &Album) -> Option<AlbumSplit> {
     let may_return = |old: &&Album| old.may(&me, Role::Viewer) && !node::custody::was_removed_from(node, old);
     Some(AlbumSplit {
         album: album.name().to_owned(),
-        album_id: album.id().hex(),
+        album_id: album.id().into(),
         together: others.len().saturating_sub(apart.len()) as u64,
         apart,
         was_taken_over: old.is_some_and(|old| old.heir() != album.owner()),

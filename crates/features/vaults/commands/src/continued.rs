@@ -24,7 +24,7 @@ const OFFERED_WAIT: Duration = Duration::from_secs(20);
 pub struct FormerVault {
     pub name: String,
     /// That of the old album.
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub place: String,
     pub bytes: u64,
     /// How many files it still has that were purged since.
@@ -32,8 +32,12 @@ pub struct FormerVault {
 }
 
 impl FormerVault {
-    pub(crate) fn delete_command(name: &str, album_id: &str) -> String {
-        offered_line("\0/removeVault", &[name], &[format!("--delete --album {}", human::short_id(album_id))])
+    pub(crate) fn delete_command(name: &str, album_id: Hex<AlbumId>) -> String {
+        offered_line(
+            "\0/removeVault",
+            &[name],
+            &[format!("--delete --album {}", human::short_id(&album_id.hex()))],
+        )
     }
 
     pub fn line(&self) -> String {
@@ -48,7 +52,7 @@ impl FormerVault {
             "{} also has {} from before the album was continued{purged}; once nobody uses the old album: {}\n",
             shorten(&self.name, CHOSEN_NAME_COLUMNS),
             human::bytes(self.bytes),
-            Self::delete_command(&self.name, &self.album_id)
+            Self::delete_command(&self.name, self.album_id)
         )
     }
 }
@@ -185,7 +189,7 @@ pub(super) fn former_vaults_in(node: &Handle, library: &Library) -> Vec<Arc<Vaul
 /// What `remove-vault` says of the former vaults, which it leaves alone.
 pub(super) fn staying_text(vault: &Vault) -> String {
     let text_of = |former: &Arc<Vault>| {
-        let command = FormerVault::delete_command(&former.name(), &former.album().hex());
+        let command = FormerVault::delete_command(&former.name(), former.album().into());
         format!("; the files from before the album was continued stay, until {command}")
     };
     vault.former_vaults().iter().map(text_of).collect()
@@ -220,7 +224,7 @@ pub async fn keeping(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Res
             let (_, status) = statuses.into_iter().find(|(id, _)| *id == vault.id)?;
             Some(FormerVault {
                 name: status.name,
-                album_id: archive.id().hex(),
+                album_id: archive.id().into(),
                 place: status.place.unwrap_or_default(),
                 bytes: status.bytes,
                 purged_files: vault.count_purged_in(node.engine.album(&album)?),
@@ -244,7 +248,7 @@ pub(super) async fn list_former(node: &Handle, albums: Vec<AlbumId>) -> Result<V
             continue;
         };
 
-        let album_id = vault.album().hex();
+        let album_id = vault.album().into();
         let purged_files = node.read_snapshot(move |node| {
             node.engine.album(&followed).map(|album| vault.count_purged_in(album))
         });

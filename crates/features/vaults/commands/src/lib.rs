@@ -71,7 +71,7 @@ impl NamedVault {
         NamedVault { album: vault.album(), id: vault.id, used: Ok(vault) }
     }
 
-    async fn find(node: &Handle, album: Option<String>, name: &str) -> Result<Self> {
+    async fn find(node: &Handle, album: Option<AlbumLabel>, name: &str) -> Result<Self> {
         let album = node.with(move |node| node.album(album.as_deref()).map(Album::id)).await??;
 
         // An album that is a moment old has yet to get its vault in a place for all albums.

@@ -171,7 +171,7 @@ impl Command for Vaults {
 
 impl Vaults {
     /// The albums that are meant, by name.
-    async fn albums(&self, album_label: Option<String>, node: &Handle) -> Result<Vec<(String, AlbumId)>> {
+    async fn albums(&self, album_label: Option<AlbumLabel>, node: &Handle) -> Result<Vec<(String, AlbumId)>> {
         let label = album_label.clone();
         let all_albums = self.all_albums;
 

@@ -73,7 +73,7 @@ fn add_what_is_known(node: &Handle, place: &mut Place) {
     }
 }
 
-fn with_next_step(failure: Failure, mut request: impl NamesPlace, album: Option<String>) -> Failure {
+fn with_next_step(failure: Failure, mut request: impl NamesPlace, album: Option<AlbumLabel>) -> Failure {
     let Some(Cause::RefusedCertificate { fingerprint }) = failure.cause() else { return failure };
 
     // This is worded differently, so that nobody is asked to overrule the flag.

@@ -216,7 +216,7 @@ impl Show for RemovedVault {
 }
 
 impl RemoveVault {
-    fn question(self, album: Option<String>) -> Question {
+    fn question(self, album: Option<AlbumLabel>) -> Question {
         let scope = if self.all_albums { "all albums" } else { "this album" };
         let name = clean(&self.name);
         let text = format!("This deletes the files of the vault {name} for {scope}. That cannot be undone.");

@@ -5,6 +5,7 @@
 //! Ops that the database has lost are first taken from the albums' checkpoints. `rescue` deals with what is still lost then.
 
 use crate::feature::{Features, LoadFeature};
+use crate::ids::Hex;
 use serde::{Deserialize, Serialize};
 use std::path::Path;
 use std::sync::Arc;
@@ -61,7 +62,7 @@ pub struct HomeReport {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct UnreadableFile {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub why: String,
 }
 
@@ -96,7 +97,7 @@ pub fn check_and_rescue(
     report.images = images.checked;
     report.image_bytes = images.bytes;
     report.bad_images = images.bad.iter().map(store::hex).collect();
-    let unreadable_file = |(hash, why)| UnreadableFile { hash: store::hex(&hash), why };
+    let unreadable_file = |(hash, why)| UnreadableFile { hash: Hex(BlobHash(hash)), why };
     report.unreadable = images.unreadable.into_iter().map(unreadable_file).collect();
     report.strays = images.strays.iter().map(|path| path.display().to_string()).collect();
     report.stopped = images.stopped;
@@ -168,14 +169,14 @@ pub async fn check_running(handle: &Handle, progress_sender: &ProgressSender) ->
                     report.bad_images.push(store::hex(&hash));
                 } else {
                     let why = "it seemed damaged, but could not be set aside".to_owned();
-                    report.unreadable.push(UnreadableFile { hash: store::hex(&hash), why });
+                    report.unreadable.push(UnreadableFile { hash: Hex(BlobHash(hash)), why });
                 }
             }
             Ok(None) => return Ok(HomeReport { stopped: true, ..report }),
             // It was deleted since it was listed.
             Err(BlobError::Missing { .. }) => continue,
             Err(error) => {
-                report.unreadable.push(UnreadableFile { hash: store::hex(&hash), why: error.to_string() })
+                report.unreadable.push(UnreadableFile { hash: Hex(BlobHash(hash)), why: error.to_string() })
             }
         }
         (report.images, report.image_bytes) = (report.images + 1, report.image_bytes + size);

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::ids::AlbumLabel;
 use crdt::Album;
 use crdt::fact::{Fact, Role};
 use crdt::id::{AlbumId, BlobHash};
@@ -39,7 +40,7 @@ pub enum AlbumUse {
 #[derive(Debug, Clone)]
 pub struct OneAlbum {
     /// What the user has typed for the album; `None` is the current one.
-    pub label: Option<String>,
+    pub label: Option<AlbumLabel>,
     pub usage: AlbumUse,
 }
 

@@ -17,6 +17,7 @@ use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
 
+use crate::ids::Hex;
 use crdt::fact::{Fact, Image};
 use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::note::Field;
@@ -59,7 +60,7 @@ pub enum Reach {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StackPlace {
     /// Hash of the top, hex. It is the same for all files of a stack.
-    pub top: String,
+    pub top: Hex<BlobHash>,
     pub part: Part,
     /// What the stack has besides its top.
     #[serde(flatten)]
@@ -219,7 +220,7 @@ impl Stacks {
     pub fn place(&self, file: &BlobHash) -> Option<StackPlace> {
         let member = self.member(file)?;
         let top = &self.members[member.top];
-        Some(StackPlace { top: top.file.hex(), part: member.part, beneath: top.beneath, shows: None })
+        Some(StackPlace { top: top.file.into(), part: member.part, beneath: top.beneath, shows: None })
     }
 
     /// The files that go with the chosen ones, and are not among them.

@@ -5,6 +5,7 @@
 //! first rival that has the boxes of all. If there is none, it shows no picture. Nor does a restored photo whose edit with a box is still in
 //! the trash.
 
+use crate::ids::Hex;
 use crdt::fact::Image;
 use crdt::id::BlobHash;
 use crdt::note::Field;
@@ -23,7 +24,7 @@ pub(super) const GENERATIONS_MAX: usize = 64;
 /// A version that is shown in the place of its top, as replies tell it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ShownVersion {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub name: String,
     pub turn: u16,
     /// In pixels, after the turn.
@@ -81,7 +82,7 @@ impl Stacks {
         };
         let hash = if has_all_boxes { image.hash } else { NO_PICTURE };
         Some(ShownVersion {
-            hash: hash.hex(),
+            hash: hash.into(),
             name,
             turn,
             width,

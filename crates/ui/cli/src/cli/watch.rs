@@ -103,7 +103,7 @@ mod tests {
         };
         check(&["watch", "2s", "/status"], (2000, Status::default().in_current_album().into(), false));
         check(&["watch", "1ms", "peers", "--json"], (100, Peers {}.into(), true));
-        let album = Some("trip".to_owned());
+        let album = Some("trip".into());
         let select = crate::api::SelectFlags { twins: true, ..Default::default() };
         check(
             &["watch", "1m", "/get-metadata", "--album", "trip"],

@@ -72,7 +72,7 @@ pub(super) async fn require_for_originals(
     match request.given_originals() {
         Some(GivenOriginals::ByNewLink(album)) => require_yes_to_places(node, album, progress_sender).await,
         Some(GivenOriginals::ByLink(id)) => match album_of_link(node, &id).await {
-            Ok(album) => require_yes_to_places(node, Some(album), progress_sender).await,
+            Ok(album) => require_yes_to_places(node, Some(album.into()), progress_sender).await,
             // The command itself reports a wrong id.
             Err(_) => Ok(()),
         },

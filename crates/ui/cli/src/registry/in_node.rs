@@ -9,6 +9,7 @@ use std::pin::Pin;
 use album_import::exclusion_doubts;
 use commands_core::selection::all_albums::ALL_ALBUMS;
 use messages::{Code, Failure};
+use node::ids::AlbumLabel;
 use node::loading::{Need, OneAlbum};
 use node::run::Handle;
 use node::{ProgressSender, Requests, RunningNode};
@@ -141,11 +142,11 @@ async fn check_and_run(
     // 1. Find out what the request means, and whether it may go on. Another album may become the current one meanwhile, but a code
     // has to be for the one that was meant.
     if request.is::<Invite>() && request.album.is_none() {
-        request.album = node.with(|node| node.album_id(None).ok().map(|id| id.hex())).await?;
+        request.album = node.with(|node| node.album_id(None).ok().map(AlbumLabel::from)).await?;
     }
     Box::pin(succession_commands::before_edit::follow_hand_overs(node, &request)).await?;
     let (mut match_doubts, mut tie_report) = (Vec::new(), TieReport::default());
-    let album = if request.is::<InAllAlbums>() { Some(ALL_ALBUMS.to_owned()) } else { request.album.clone() };
+    let album = if request.is::<InAllAlbums>() { Some(ALL_ALBUMS.into()) } else { request.album.clone() };
     if let Some(select) = request.selection() {
         Box::pin(select.look_up(node, album.clone(), progress_sender)).await?;
         (match_doubts, tie_report) = (select.doubts(), select.listen_for_tie());

@@ -29,7 +29,7 @@ const NEUTRAL_RECIPE: &str = "brightness:0";
 /// The warning for a command that has made this entry or file, if its name is misleading.
 pub(super) async fn check(
     typed: TypedFile,
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     reply: &Reply,
     node: &Handle,
 ) -> Option<WrongExtension> {
@@ -114,7 +114,7 @@ fn check_path(path: &Path, image: Option<&str>) -> Option<WrongExtension> {
     Some(WrongExtension { name, format: content.format, fix })
 }
 
-async fn check_entry(node: &Handle, label: Option<String>, name: String) -> Option<WrongExtension> {
+async fn check_entry(node: &Handle, label: Option<AlbumLabel>, name: String) -> Option<WrongExtension> {
     let extension = promised_extension(&name)?;
 
     // Several entries may have the name. The one that was just added is the newest.

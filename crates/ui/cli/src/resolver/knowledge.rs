@@ -42,7 +42,7 @@ impl Knowledge {
         }
         texts.retain(|text| text.len() <= NAME_BYTES_MAX);
 
-        let album = line.flag_value("album").map(str::to_owned).or_else(|| context.album());
+        let album = line.flag_value("album").map(AlbumLabel::from).or_else(|| context.album());
         let answer = match control {
             Some(control) => ask_node(control, album, texts).await.unwrap_or_default(),
             None => WordMeanings::default(),
@@ -72,6 +72,10 @@ pub(super) fn file_name(path: &str) -> Option<&str> {
 }
 
 /// `None` if the node does not answer.
-async fn ask_node(control: &Control, album: Option<String>, texts: BTreeSet<String>) -> Option<WordMeanings> {
+async fn ask_node(
+    control: &Control,
+    album: Option<AlbumLabel>,
+    texts: BTreeSet<String>,
+) -> Option<WordMeanings> {
     tokio::time::timeout(ANSWER_WAIT, control.get(LookUpWords { texts }.in_album(album))).await.ok()?.ok()
 }

@@ -99,7 +99,7 @@ impl RefusedLine {
             Some(Verdict::Run(words)) => Ok(words),
             Some(Verdict::Refuse(better_failure)) => {
                 // The door has not noted the album of a line that it could not parse, and has taken the `bob` of `/invite bob` for one.
-                scope.set_album(self.line.flag_value("album").map(str::to_owned));
+                scope.set_album(self.line.flag_value("album").map(AlbumLabel::from));
                 Err(better_failure)
             }
             None => Err(failure),

@@ -118,7 +118,7 @@ impl Ui {
             return write_out(&json::notice(notice));
         }
         let time = terminal::time::time_of_day(&notice.at);
-        let scope = offers::Scope { album: notice.album.clone(), ..self.offered_scope() };
+        let scope = offers::Scope { album: notice.album.as_deref().map(Into::into), ..self.offered_scope() };
         let text = news_summary::line_in(notice, &scope, self.spelling);
         write_folded(&format!("{}  {text}\n", self.out.dim(&clean(&time))))
     }

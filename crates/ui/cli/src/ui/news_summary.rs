@@ -3,6 +3,7 @@
 
 use std::collections::{BTreeMap, BTreeSet};
 
+use node::ids::AlbumLabel;
 use node::news::EditNews;
 
 use super::notice::{NAME_COLUMNS, text, text_in};
@@ -67,7 +68,7 @@ pub fn summary_at_prompt(notices: &[Notice], own_album: Option<&str>) -> Vec<Str
     let count_of = |album, kind| counts.get(&(album, Some(kind))).copied().unwrap_or(0);
     let scope_of = |album: Option<&str>| {
         let album = album.filter(|album| Some(*album) != own_album);
-        Scope { album: album.map(str::to_owned), home: None }
+        Scope { album: album.map(AlbumLabel::from), home: None }
     };
 
     let mut lines: Vec<String> = Vec::new();

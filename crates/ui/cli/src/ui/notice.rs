@@ -76,8 +76,12 @@ fn marked_text(notice: &Notice) -> String {
             format!("{album}: links withhold {images} until a member agrees; see \0/answers")
         }
         News::Noted { by, field, count, name, hash, key, value, taken_back, standing } => {
-            let first =
-                NamedNote { name: name.clone(), hash: hash.clone(), key: key.clone(), value: value.clone() };
+            let first = NamedNote {
+                name: name.clone(),
+                hash: hash.parse().ok(),
+                key: key.clone(),
+                value: value.clone(),
+            };
             let did = match (EditNews::of(&notice.news), serde_json::from_value(field.as_str().into())) {
                 (Some(EditNews::Edited(_)), _) => format!("edited {}", short(name)),
                 (Some(EditNews::Merged(_)), _) => format!("merged the edits of {}", short(name)),
@@ -225,7 +229,7 @@ mod tests {
 
     fn in_shell(album: &str, news: News) -> String {
         let notice = Notice { at: String::new(), news, album: Some(album.to_owned()), since: None };
-        text_in(&notice, &Scope { album: notice.album.clone(), home: None }, Spelling::Shell)
+        text_in(&notice, &Scope { album: Some(album.into()), home: None }, Spelling::Shell)
     }
 
     #[test]

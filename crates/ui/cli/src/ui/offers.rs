@@ -9,6 +9,7 @@ use std::sync::Arc;
 
 use messages::ELSEWHERE;
 use messages::marks::without_marks;
+use node::ids::AlbumLabel;
 use parking_lot::Mutex;
 use terminal::as_argument;
 
@@ -22,7 +23,7 @@ use commands_core::command::DoorTask;
 /// What offered commands have to name.
 #[derive(Debug, Clone, Default)]
 pub struct Scope {
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     pub home: Option<String>,
 }
 
@@ -33,7 +34,7 @@ pub struct LineScope(Arc<Mutex<Scope>>);
 
 impl LineScope {
     /// `home` is the value of `--home`.
-    pub fn new(album: Option<String>, home: Option<&Path>) -> Self {
+    pub fn new(album: Option<AlbumLabel>, home: Option<&Path>) -> Self {
         let home = home.map(|path| path.display().to_string());
         LineScope(Arc::new(Mutex::new(Scope { album, home })))
     }
@@ -48,7 +49,7 @@ impl LineScope {
         };
 
         let album = value_of("--album").or_else(|| value_of("-a"));
-        Self::new(album.map(str::to_owned), value_of("--home").map(Path::new))
+        Self::new(album.map(AlbumLabel::from), value_of("--home").map(Path::new))
     }
 
     pub fn get(&self) -> Scope {
@@ -56,7 +57,7 @@ impl LineScope {
     }
 
     /// Notes the album that the present line names; `None` if it acts where the next line will act too.
-    pub fn set_album(&self, label: Option<String>) {
+    pub fn set_album(&self, label: Option<AlbumLabel>) {
         self.0.lock().album = label;
     }
 
@@ -65,14 +66,14 @@ impl LineScope {
         let DoorTask::Ask(request) = task else { return };
 
         if request.takes_album_as_argument() && request.changed_album() != usual {
-            self.set_album(request.changed_album().map(str::to_owned));
+            self.set_album(request.changed_album().map(AlbumLabel::from));
         }
     }
 
     /// After a command has renamed the album, the name that was typed no longer finds it.
     pub(super) fn follow_renaming(&self, reply: &Reply) {
         if let (Some(label), Some(name)) = (&mut self.0.lock().album, reply.as_show().new_album_name()) {
-            name.clone_into(label);
+            *label = name.into();
         }
     }
 }

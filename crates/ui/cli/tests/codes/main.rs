@@ -105,7 +105,7 @@ impl Peer {
     }
 
     async fn invite(&self, role: &str) -> SpokenCode {
-        let request = cli::api::Invite { role: role.to_owned(), uses: 1 }.in_album(Some("trip".to_owned()));
+        let request = cli::api::Invite { role: role.to_owned(), uses: 1 }.in_album(Some("trip".into()));
         let it: cli::api::InviteCode = self.ask(request.into()).await.unwrap().take().unwrap();
         SpokenCode::parse(&it.code).unwrap()
     }

@@ -109,19 +109,19 @@ fn entry_text(entry: &LogEntry) -> String {
 fn pictures(entry: &LogEntry) -> Vec<PageImage> {
     let named = entry.did.iter().flat_map(|effect| match effect {
         Effect::Added(names) | Effect::Restored(names) | Effect::Removed(names) => {
-            names.images.iter().map(|image| (&image.hash, &image.name)).collect()
+            names.images.iter().map(|image| (image.hash, &image.name)).collect()
         }
         Effect::Noted(notes) | Effect::Unnoted(notes) => {
-            notes.notes.iter().map(|note| (&note.hash, &note.name)).collect()
+            notes.notes.iter().filter_map(|note| Some((note.hash?, &note.name))).collect()
         }
-        Effect::Rated { name, hash, .. } => vec![(hash, name)],
+        Effect::Rated { name, hash, .. } => vec![(*hash, name)],
         _ => Vec::new(),
     });
     let is_purge = entry.did.iter().any(|effect| matches!(effect, Effect::Purged(_)));
     let mut pictures: Vec<PageImage> = Vec::new();
-    for (hash, name) in named.filter(|(hash, _)| !is_purge && !hash.is_empty()) {
-        if pictures.len() < PICTURES_MAX && pictures.iter().all(|picture| picture.hash != *hash) {
-            pictures.push(PageImage { hash: hash.clone(), name: name.clone() });
+    for (hash, name) in named.filter(|_| !is_purge) {
+        if pictures.len() < PICTURES_MAX && pictures.iter().all(|picture| picture.hash != hash) {
+            pictures.push(PageImage { hash, name: name.clone() });
         }
     }
     pictures

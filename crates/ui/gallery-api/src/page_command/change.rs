@@ -36,7 +36,7 @@ pub(super) struct Change {
 impl Change {
     pub(crate) async fn run(self, runner: &Runner<'_>) -> Result<Reply> {
         if let Some(wish) = self.filter_wish {
-            let uncovered = by_editor(runner.node, Some(self.album.hex()), wish).await?;
+            let uncovered = by_editor(runner.node, Some(self.album.into()), wish).await?;
             require_consent(&runner.with_consent(self.request.clone()), uncovered)?;
         }
 
@@ -91,7 +91,7 @@ impl Chosen {
     fn change_by<C: Command<Scope = OfAlbum>>(self, make_command: impl FnOnce(ImageChoice) -> C) -> Work {
         let Chosen { album, report, views } = self;
         let which = ImageChoice { names: Vec::new(), select: SelectFlags::of_entries(views) };
-        let request = make_command(which).in_album(Some(album.hex())).into();
+        let request = make_command(which).in_album(Some(album.into())).into();
 
         Work::Change(Box::new(Change { request, album, report, filter_wish: None }))
     }

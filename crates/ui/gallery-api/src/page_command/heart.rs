@@ -17,12 +17,12 @@ pub(super) fn take_heart_back(page: &mut PageInput<'_>) -> Result<Work> {
     };
 
     let album = page.album_itself()?;
-    let file = BlobHash::from_hex(&image.hash);
+    let file = image.hash.0;
     let own_commands = album.history().filter(|command| Some(command.user) == page.node.user());
 
     let stars_before_heart = |deed: Deed| match deed {
         Deed::Rated { image, stars: Some(HEART_STARS), before }
-            if Some(image) == file && before != Some(HEART_STARS) =>
+            if image == file && before != Some(HEART_STARS) =>
         {
             Some(before)
         }

@@ -83,7 +83,7 @@ pub(super) fn rule_for(node: &Snapshot, command: &str) -> Option<Rule> {
 
 pub(super) fn page_input(
     node: &Snapshot,
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     fields: PageFields,
     images: Option<Vec<PageImage>>,
 ) -> PageInput<'_> {

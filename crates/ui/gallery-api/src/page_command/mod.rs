@@ -40,7 +40,7 @@ use storage_commands::storage::Storage;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PageCommand {
     /// The album in the page's address. Unlike elsewhere, `None` never means the current one.
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// The name of its [`PageRule`].
     pub command: String,
     pub fields: PageFields,

@@ -15,7 +15,7 @@ use editing_commands::editing::versions::upright::Wording;
 /// Only the editor's whole recipe for one image can uncover something. Added steps never do.
 pub(super) async fn by_editor(
     node: &Handle,
-    album_label: Option<String>,
+    album_label: Option<AlbumLabel>,
     wish: FilterWish,
 ) -> Result<Vec<UncoveredPhoto>> {
     let FilterWish { images, recipe, purpose, began_from, .. } = wish;
@@ -25,7 +25,7 @@ pub(super) async fn by_editor(
         FilterPurpose::AddVersion | FilterPurpose::AddSteps => return Ok(Vec::new()),
     };
     let [image] = &images[..] else { return Ok(Vec::new()) };
-    let Some(source) = BlobHash::from_hex(&image.hash) else { return Ok(Vec::new()) };
+    let source = image.hash.0;
 
     // Reading a recipe may decode other photos. No further step uncovers what the source itself does not.
     let label = album_label.clone();

@@ -33,7 +33,9 @@ pub(super) fn undo(page: &mut PageInput<'_>) -> Result<Work> {
         let change =
             album.zip(CommandId::from_hex(&command)).and_then(|(album, id)| node.change_of(album, id));
         if change.is_none_or(|change| changes.insert(change)) {
-            undos.push(Undo { command: Some(command) }.in_album(album.map(|id| id.hex()).or(label.clone())));
+            undos.push(
+                Undo { command: Some(command) }.in_album(album.map(AlbumLabel::from).or(label.clone())),
+            );
         }
     }
     Ok(Work::Undo(Undoing { undos, sender: page.sender }))

@@ -24,7 +24,7 @@ pub struct AddedUploads {
     /// The id of the command, if anything was written.
     pub command: Option<String>,
     /// By path, the hash of each file that the album has now. Without its place a file has another one than it had.
-    pub hashes: BTreeMap<String, String>,
+    pub hashes: BTreeMap<String, Hex<BlobHash>>,
     /// Paths of the files that the album had already.
     pub already: Vec<String>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]

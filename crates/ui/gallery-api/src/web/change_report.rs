@@ -141,7 +141,7 @@ impl ChangeReport {
     }
 }
 
-fn page_images<'a>(images: impl Iterator<Item = (&'a String, &'a String)>) -> Vec<PageImage> {
+fn page_images<'a>(images: impl Iterator<Item = (&'a Hex<BlobHash>, &'a String)>) -> Vec<PageImage> {
     images.map(|(hash, name)| PageImage { hash: hash.clone(), name: name.clone() }).collect()
 }
 

@@ -67,7 +67,7 @@ impl Gallery {
         Gallery { port: 0, phone: true, lasts: PAIRING_LIFE, by_address: false }.wish(settings, None)
     }
 
-    pub fn wish(&self, settings: &Settings, album: Option<String>) -> LinkWish {
+    pub fn wish(&self, settings: &Settings, album: Option<AlbumLabel>) -> LinkWish {
         LinkWish {
             home: settings.home.value.clone(),
             lan: settings.start_choices().lan_address,
@@ -98,7 +98,7 @@ pub struct GalleryPage {
 /// Asks for everything that the page shows about one image.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Details {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// For a guest: what the link grants. All else is left out.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub guest: Option<Grant>,
@@ -152,7 +152,7 @@ impl Command for Details {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         if self.guest.is_none() && call.album.as_deref() == Some(ALL_ALBUMS) {
             let read = move |shelf: &Shelf<'_>| {
-                let details = BlobHash::from_hex(&self.hash).and_then(|file| details_among(shelf, file));
+                let details = details_among(shelf, self.hash.0);
                 details.ok_or_else(|| {
                     Failure::new(Code::NotFound, "no album has this image", "it may be in the trash")
                 })
@@ -175,7 +175,7 @@ impl Command for Details {
 
 impl Details {
     /// Asks only for what a link grants.
-    pub fn for_guest(album: String, hash: String, grant: Grant) -> InAlbum<Self> {
+    pub fn for_guest(album: AlbumLabel, hash: Hex<BlobHash>, grant: Grant) -> InAlbum<Self> {
         Details { hash, guest: Some(grant) }.in_album(Some(album))
     }
 }

@@ -24,7 +24,7 @@ const RANGE_CHUNKS_MAX: u32 = 8;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FindFiles {
     /// They are also sought in the trash.
-    pub hashes: Vec<String>,
+    pub hashes: Vec<Hex<BlobHash>>,
     /// Names and sizes of files from elsewhere. The album's files that may be the same are wanted too.
     pub like: Vec<(String, u64)>,
     /// Whether a file that lacks a box of its photo is replaced by the picture with the box.
@@ -39,7 +39,7 @@ pub struct StoredFiles {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct StoredFile {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// As the album states it, unless the file is here.
     pub size: u64,
     /// The media type that the album states.
@@ -83,7 +83,7 @@ impl Command for FindFiles {
             let edits = Edits::of(album);
             let with_boxes = |file: BlobHash| edits.with_boxes(&node::stacks::current(node, album), file);
             let wanted_for = |file: BlobHash| if self.keeps_boxes { with_boxes(file) } else { Some(file) };
-            for hash in self.hashes.iter().filter_map(|hash| wanted_for(BlobHash::from_hex(hash)?)) {
+            for hash in self.hashes.iter().filter_map(|hash| wanted_for(hash.0)) {
                 match album.images_of_blob(&hash).into_iter().next() {
                     Some(view) => views.push(view),
                     None => _ = absent.insert(hash),
@@ -99,7 +99,7 @@ impl Command for FindFiles {
             let describe = |(index, ImageView { name, image, .. })| {
                 let file = StoredFile {
                     name,
-                    hash: image.hash.hex(),
+                    hash: image.hash.into(),
                     size: image.size,
                     sides: image.shape.as_ref().map(|shape| (shape.width, shape.height)),
                     media: image.shape.map(|shape| shape.media),
@@ -147,7 +147,7 @@ fn lookalikes(album: &Album, like: &[(String, u64)]) -> Vec<ImageView> {
 /// Asks for some bytes of an image's file. If the first of them are not here, they are fetched before all others and waited for.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ReadRange {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub offset: u64,
     /// Most bytes that are wanted.
     pub len: u64,
@@ -176,8 +176,7 @@ impl Command for ReadRange {
         let album = call.album;
         let find = move |node: &Snapshot| {
             let album = node.album(album.as_deref())?;
-            let view =
-                BlobHash::from_hex(&hash).and_then(|hash| album.images_of_blob(&hash).into_iter().next());
+            let view = album.images_of_blob(&hash).into_iter().next();
             let gone = || {
                 Failure::new(Code::NotFound, "this image is not in the album any more", "")
                     .because(Reason::ImageRemoved)

@@ -32,7 +32,7 @@ pub struct UnreadList {
 /// What is unread in one album.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AlbumUnread {
-    pub id: String,
+    pub id: Hex<AlbumId>,
     /// The mark from which this was counted. If the browser had none that fits, it keeps this one.
     pub seen: u64,
     /// The mark to keep when all of this has been read.
@@ -53,7 +53,7 @@ pub struct UnreadComment {
     /// The album's mark just before the comment came.
     pub arrival: u64,
     /// The photo's hash.
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// By how many degrees the photo is shown turned.
     pub turn: u16,
     pub user: String,
@@ -144,7 +144,7 @@ fn unread_in(node: &Snapshot, album: &Album, seen: u64) -> AlbumUnread {
 
         UnreadComment {
             arrival: *arrival,
-            hash: file.hex(),
+            hash: file.into(),
             turn: album.turn(file),
             user: node.name_of(author),
             guest: guest.map(|guest| guest.signature()),
@@ -154,7 +154,7 @@ fn unread_in(node: &Snapshot, album: &Album, seen: u64) -> AlbumUnread {
     });
 
     AlbumUnread {
-        id: album.id().hex(),
+        id: album.id().into(),
         seen,
         mark: album.received(),
         messages,

@@ -47,7 +47,7 @@ pub struct TrashContents {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TrashOfAlbum {
-    pub id: String,
+    pub id: Hex<AlbumId>,
     pub name: String,
     /// How many deleted photos its trash has, and how many moved ones.
     pub removed: u64,
@@ -64,10 +64,10 @@ pub struct TrashOfAlbum {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TrashedPhoto {
     /// The ids of the albums that it has left by its last removal. The other keys tell of the first.
-    pub album_ids: Vec<String>,
+    pub album_ids: Vec<Hex<AlbumId>>,
     /// The ids of its removals, the last one first. `restore` and `purge` take them.
     pub removals: Vec<String>,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub name: String,
     pub is_edit: bool,
     /// For an edit: the name of the photo that it was made of, if the album or its trash has that.
@@ -244,15 +244,15 @@ impl<'a> AlbumTrash<'a> {
         let in_trash: BTreeMap<BlobHash, &GoneView> =
             self.removed.iter().chain(&self.moved).map(|view| (view.image.hash, view)).collect();
 
-        let hashes: Vec<String> = listed.iter().map(|(_, lines)| lines[0].view.image.hash.hex()).collect();
-        let wanted: BTreeSet<&str> = hashes.iter().map(String::as_str).collect();
+        let hashes: Vec<BlobHash> = listed.iter().map(|(_, lines)| lines[0].view.image.hash).collect();
+        let wanted: BTreeSet<BlobHash> = hashes.iter().copied().collect();
         let overruled = OverruledWork::in_trash(node, album, &wanted);
 
         let mut photos = Vec::new();
         for ((position, lines), hash) in listed.into_iter().zip(hashes) {
             let Line { view, removal, removed, .. } = &lines[0];
             let together = lines.iter().filter(|line| line.removal == *removal);
-            let mut album_ids: Vec<String> = together.map(|line| line.album.hex()).collect();
+            let mut album_ids: Vec<Hex<AlbumId>> = together.map(|line| line.album.into()).collect();
             album_ids.dedup();
 
             let source = view.image.version.as_ref().map(|version| version.source);
@@ -265,9 +265,12 @@ impl<'a> AlbumTrash<'a> {
                 removed_by: removers.name(view),
                 removed: removed.clone(),
                 shown_in: other_album_with(albums, album, &view.image.hash),
-                work_by: overruled.iter().find(|work| work.hash == hash).map(|work| work.user.clone()),
+                work_by: overruled
+                    .iter()
+                    .find(|work| work.hash == Some(Hex(hash)))
+                    .map(|work| work.user.clone()),
                 may_restore: may_write && rights::may_restore(node, album, view),
-                hash,
+                hash: hash.into(),
             };
             photos.push((position, photo));
         }
@@ -277,7 +280,7 @@ impl<'a> AlbumTrash<'a> {
     fn summary(&self, node: &Snapshot) -> TrashOfAlbum {
         let album = self.album;
         TrashOfAlbum {
-            id: album.id().hex(),
+            id: album.id().into(),
             name: album.name().to_owned(),
             removed: photo_count(&self.removed),
             moved: photo_count(&self.moved),

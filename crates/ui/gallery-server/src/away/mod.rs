@@ -22,7 +22,7 @@ pub(crate) use self::rights::{PageRoutes, Works, only_at_home};
 use crate::entrances::{Connection, Records, refuse_guesser};
 use crate::guard::{self, Guard, Site, text_response};
 use crate::guests::machine_of;
-use crate::in_album::{self, InAlbum};
+use crate::in_album::{self, PageAlbum};
 use crate::limits::AWAY_TICKET_LIFE;
 use crate::node_connection::NodeConnection;
 use crate::pairing::{forwarding_response, note_visit};
@@ -150,7 +150,7 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
     }
 
     if let Some(album) = &browser.album {
-        request.extensions_mut().insert(InAlbum(album.clone()));
+        request.extensions_mut().insert(PageAlbum(album.clone()));
     }
     in_album::take_from_address(&mut request, PREFIX);
     let is_page = request.uri().path() == PREFIX;

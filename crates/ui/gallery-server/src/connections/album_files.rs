@@ -3,8 +3,11 @@
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
+use crdt::id::AlbumId;
+use crdt::id::UserId;
 use dav::search::Found;
 use dav::{Resource, Result, Source};
+use node::ids::Hex;
 use tokio::sync::Mutex;
 
 use super::library::refusal;
@@ -20,34 +23,35 @@ const KEEP_TIME: Duration = Duration::from_secs(60);
 pub(crate) struct AlbumFiles(Mutex<Option<List>>);
 
 struct List {
-    maker: String,
+    maker: Hex<UserId>,
     made: Instant,
     files: Arc<[Found]>,
 }
 
-pub(crate) fn resource_of(entry: FolderEntry, album_id: &str) -> Resource {
+pub(crate) fn resource_of(entry: FolderEntry, album_id: Hex<AlbumId>) -> Resource {
+    let hash = entry.hash.map(|hash| hash.hex());
     Resource {
         name: entry.name,
         size: entry.size,
         modified: entry.seconds,
-        tag: entry.hash.clone().unwrap_or_default(),
+        tag: hash.clone().unwrap_or_default(),
         sides: entry.sides,
         has_preview: entry.hash.is_some(),
-        album_hash: entry.hash.clone(),
-        source: entry.hash.map(|hash| Source::Album { album: album_id.to_owned(), hash }),
+        album_hash: hash.clone(),
+        source: hash.map(|hash| Source::Album { album: album_id.hex(), hash }),
         ..Resource::default()
     }
 }
 
 impl AlbumFiles {
-    pub(crate) async fn all(&self, node: &NodeConnection, maker: &str) -> Result<Arc<[Found]>> {
+    pub(crate) async fn all(&self, node: &NodeConnection, maker: Hex<UserId>) -> Result<Arc<[Found]>> {
         self.not_older_than(FRESH_TIME, node, maker).await
     }
 
     pub(crate) async fn with_number(
         &self,
         node: &NodeConnection,
-        maker: &str,
+        maker: Hex<UserId>,
         number: u64,
     ) -> Result<Option<Resource>> {
         for age in [KEEP_TIME, FRESH_TIME] {
@@ -71,7 +75,7 @@ impl AlbumFiles {
         &self,
         age: Duration,
         node: &NodeConnection,
-        maker: &str,
+        maker: Hex<UserId>,
     ) -> Result<Arc<[Found]>> {
         let mut kept = self.0.lock().await;
         if let Some(list) = kept.as_ref().filter(|list| list.maker == maker && list.made.elapsed() < age) {
@@ -85,17 +89,17 @@ impl AlbumFiles {
                 let mut folder = vec![album.name.clone()];
                 folder.extend(entry.name.split('/').map(str::to_owned));
                 entry.name = folder.pop().unwrap_or_default();
-                files.push(Found::in_albums(&folder, resource_of(entry, &album_id)));
+                files.push(Found::in_albums(&folder, resource_of(entry, album_id)));
             }
         }
 
         let files: Arc<[Found]> = files.into();
-        *kept = Some(List { maker: maker.to_owned(), made: Instant::now(), files: files.clone() });
+        *kept = Some(List { maker, made: Instant::now(), files: files.clone() });
         Ok(files)
     }
 }
 
-async fn ask(node: &NodeConnection, maker: &str, path: Vec<String>) -> Result<FolderEntries> {
+async fn ask(node: &NodeConnection, maker: Hex<UserId>, path: Vec<String>) -> Result<FolderEntries> {
     let folder = AlbumFolder { maker: maker.to_owned(), path, is_deep: true };
     let reply = node.for_sender(Access::PairedTemporarily).ask(folder).await;
 

@@ -8,8 +8,11 @@ use std::time::{Duration, Instant};
 
 use axum::http::StatusCode;
 use axum::http::request::Parts;
+use crdt::id::AlbumId;
+use crdt::id::BlobHash;
 use dav::search::Found;
 use dav::{Pending, Refusal, Resource, Source};
+use node::ids::Hex;
 use tokio::sync::Mutex;
 
 use super::album_files::{AlbumFiles, resource_of};
@@ -68,26 +71,25 @@ async fn send_from_disk(file: Arc<File>, range: Range<u64>, output: Output) -> R
 
 impl Library<'_> {
     /// The album that has a file which this connection has sent. It may have been moved out of the connection's own.
-    async fn album_with(&self, hash: &str) -> String {
+    async fn album_with(&self, hash: Hex<BlobHash>) -> Hex<AlbumId> {
         let own = self.connection.album.clone().unwrap_or_default();
-        if find_in_album(self.node, &own, hash).await.is_ok() {
+        if find_in_album(self.node, &own.hex(), hash).await.is_ok() {
             return own;
         }
 
-        let request =
-            FindMoved { maker: self.connection.maker.clone(), hash: hash.to_owned(), or_removed: false };
+        let request = FindMoved { maker: self.connection.maker.clone(), hash, or_removed: false };
         let reply = self.node.ask(request).await;
         reply.map_or(own, |found| found.album_id)
     }
 
     /// The album in which to look for a listed file, and its hash there.
-    pub(super) async fn place_of(&self, file: &Resource) -> Option<(String, String)> {
+    pub(super) async fn place_of(&self, file: &Resource) -> Option<(String, Hex<BlobHash>)> {
         if let Some(Source::Album { album, hash }) = &file.source {
-            return Some((album.clone(), hash.clone()));
+            return Some((album.clone(), hash.parse().ok()?));
         }
 
-        let hash = file.album_hash.clone()?;
-        Some((self.album_with(&hash).await, hash))
+        let hash = file.album_hash.as_ref()?.parse().ok()?;
+        Some((self.album_with(hash).await.hex(), hash))
     }
 }
 
@@ -95,7 +97,7 @@ impl dav::Library for Library<'_> {
     fn require_open(&self) -> Pending<'_, ()> {
         let (album, maker) =
             (self.connection.album.clone().unwrap_or_default(), self.connection.maker.clone());
-        Box::pin(async {
+        Box::pin(async move {
             self.node
                 .ask(AdmitGuest { album, maker, ..AdmitGuest::default() })
                 .await
@@ -116,7 +118,7 @@ impl dav::Library for Library<'_> {
             let reply = self.node.for_sender(Access::PairedTemporarily).ask(folder.clone()).await;
             let FolderEntries { album_id, entries } = reply.map_err(refusal)?;
             let resources: Arc<[Resource]> =
-                entries.into_iter().map(|entry| resource_of(entry, &album_id)).collect();
+                entries.into_iter().map(|entry| resource_of(entry, album_id)).collect();
             listings.push_front(Listing { folder, made: Instant::now(), resources: resources.clone() });
             listings.truncate(LISTINGS_MAX);
             Ok(resources)
@@ -124,17 +126,17 @@ impl dav::Library for Library<'_> {
     }
 
     fn album_files(&self) -> Pending<'_, Arc<[Found]>> {
-        Box::pin(self.album_files.all(self.node, &self.connection.maker))
+        Box::pin(self.album_files.all(self.node, self.connection.maker))
     }
 
     fn album_file(&self, number: u64) -> Pending<'_, Option<Resource>> {
-        Box::pin(self.album_files.with_number(self.node, &self.connection.maker, number))
+        Box::pin(self.album_files.with_number(self.node, self.connection.maker, number))
     }
 
     fn has_or_had<'a>(&'a self, hash: &'a str) -> Pending<'a, bool> {
-        let request =
-            FindMoved { maker: self.connection.maker.clone(), hash: hash.to_owned(), or_removed: true };
         Box::pin(async move {
+            let Ok(hash) = hash.parse() else { return Ok(false) };
+            let request = FindMoved { maker: self.connection.maker, hash, or_removed: true };
             match self.node.ask(request).await {
                 Ok(_) => Ok(true),
                 Err(failure) if failure.code == Code::NotFound => Ok(false),
@@ -152,17 +154,20 @@ impl dav::Library for Library<'_> {
                     let write = |range, output| send_from_disk(file, range, output);
                     return ranges::answer(request, content, write).await.map_err(refusal);
                 }
-                Some(Source::Added(hash)) => (self.album_with(&hash).await, hash),
-                Some(Source::Album { album, hash }) => (album, hash),
+                Some(Source::Added(hash)) => {
+                    let hash = hash.parse().map_err(|_| Refusal::gone())?;
+                    (self.album_with(hash).await.hex(), hash)
+                }
+                Some(Source::Album { album, hash }) => (album, hash.parse().map_err(|_| Refusal::gone())?),
                 Some(Source::Gone) | None => return Err(Refusal::gone()),
             };
-            let found = find_in_album(self.node, &album, &hash).await;
+            let found = find_in_album(self.node, &album, hash).await;
             found.map_err(
                 |failure| if failure.code == Code::NotFound { Refusal::gone() } else { refusal(failure) },
             )?;
             let node = self.node.for_sender(Access::Guest);
             let write = |range, output: Output| async move {
-                output.send_all(RangeReader::new(&node, &album, &hash, range)).await
+                output.send_all(RangeReader::new(&node, &album, hash, range)).await
             };
             ranges::answer(request, content, write).await.map_err(refusal)
         })

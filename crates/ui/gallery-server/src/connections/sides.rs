@@ -5,7 +5,9 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use cli::api::Command as _;
+use crdt::id::AlbumId;
 use dav::{Result, Tree};
+use node::ids::Hex;
 
 use super::library::refusal;
 use crate::node_connection::NodeConnection;
@@ -16,7 +18,11 @@ use node::storage::blobs::blocking;
 const FILES_MAX: usize = 500;
 
 /// Does so for all files that lack them, also those of a ledger that an earlier release wrote.
-pub(crate) async fn note_missing(node: &NodeConnection, album: Option<&str>, tree: &Arc<Tree>) -> Result<()> {
+pub(crate) async fn note_missing(
+    node: &NodeConnection,
+    album: Option<Hex<AlbumId>>,
+    tree: &Arc<Tree>,
+) -> Result<()> {
     let Some(album) = album else { return Ok(()) };
     loop {
         let reader = tree.clone();
@@ -25,11 +31,11 @@ pub(crate) async fn note_missing(node: &NodeConnection, album: Option<&str>, tre
             return Ok(());
         }
 
-        let hashes = missing.iter().map(|(_, hash)| hash.clone()).collect();
-        let request = FindFiles { hashes, ..FindFiles::default() }.in_album(Some(album.to_owned()));
+        let hashes = missing.iter().filter_map(|(_, hash)| hash.parse().ok()).collect();
+        let request = FindFiles { hashes, ..FindFiles::default() }.in_album(Some(album.into()));
         let StoredFiles { files } = node.ask(request).await.map_err(refusal)?;
         let known: BTreeMap<_, _> =
-            files.into_iter().filter_map(|file| Some((file.hash, file.sides?))).collect();
+            files.into_iter().filter_map(|file| Some((file.hash.hex(), file.sides?))).collect();
 
         let sides = missing.into_iter().map(move |(number, hash)| (number, known.get(&hash).copied()));
         let writer = tree.clone();

@@ -84,7 +84,7 @@ impl Trees {
 
     /// If it fails, the files are listed without sides until the next batch.
     async fn note_sides(&self, connection: &DavConnection, tree: &Arc<Tree>) {
-        let _ = sides::note_missing(&self.node, connection.album.as_deref(), tree).await;
+        let _ = sides::note_missing(&self.node, connection.album, tree).await;
     }
 
     async fn open(&self, id: &str, request: Option<Instant>) -> dav::Result<Arc<Tree>> {
@@ -237,7 +237,9 @@ impl Trees {
         if batch.files.is_empty() {
             return Ok(());
         }
+        let album = connection.album.ok_or_else(|| Refusal::unavailable(ALBUM_CLOSED))?;
         let request = AddReceived {
+            album,
             maker: connection.maker.clone(),
             folder: batch.folder().to_owned(),
             files: batch.files.clone(),
@@ -245,8 +247,7 @@ impl Trees {
             former_albums: connection.former_albums.clone(),
             agreement: connection.agreement.clone(),
             kind: connection.kind,
-        }
-        .in_album(connection.album.clone());
+        };
         let reply = self.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await;
         let explain = |it: Failure| {
             Refusal::unavailable(if it.code == Code::Denied { ALBUM_CLOSED } else { &it.message })

@@ -123,7 +123,7 @@ impl Connections {
     /// One of the gallery's two sizes, whatever `side` is. The apps scale it, and no request can ask for more work than the page.
     async fn preview(&self, library: &Library<'_>, file: &Resource, side: u64) -> Result<Answer> {
         let (album, hash) = library.place_of(file).await.ok_or_else(Refusal::not_found)?;
-        let image = self.pictures.find(&self.node, &album, &hash).await.map_err(no_picture)?;
+        let image = self.pictures.find(&self.node, &album, hash).await.map_err(no_picture)?;
         if image.is_removed {
             return Err(Refusal::not_found());
         }
@@ -143,8 +143,8 @@ impl Connections {
 
         // A player needs no exact bytes, so it also gets a film whose place was taken out.
         if let Some((album, hash)) = library.place_of(&file).await {
-            file.size = find_in_album(&self.node, &album, &hash).await.map_err(no_picture)?.size;
-            file.source = Some(Source::Album { album, hash });
+            file.size = find_in_album(&self.node, &album, hash).await.map_err(no_picture)?.size;
+            file.source = Some(Source::Album { album, hash: hash.hex() });
         }
         library.send(&file, &request).await
     }

@@ -102,7 +102,7 @@ mod tests {
         for size in [IN_ZIP64 - 1, IN_ZIP64, 5 << 30] {
             let file = |name: &str, size| OriginalFile {
                 name: name.into(),
-                hash: String::new(),
+                hash: String::new().parse().unwrap(),
                 size,
                 time: String::new(),
             };

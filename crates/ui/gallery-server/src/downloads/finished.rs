@@ -3,6 +3,8 @@
 //! A download states its length first, and may have thousands of them. So each is made once to be measured, and again when it is sent.
 
 use axum::body::Bytes;
+use crdt::id::BlobHash;
+use node::ids::Hex;
 
 use super::Download;
 use crate::Gallery;
@@ -25,7 +27,7 @@ impl Download {
         gallery: &Gallery,
         index: usize,
         finishing: Finishing,
-        done: Option<String>,
+        done: Option<Hex<BlobHash>>,
     ) -> Result<()> {
         let file = self.originals.files[index].clone();
         gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }).await?;
@@ -48,11 +50,11 @@ impl Download {
         index: usize,
         purpose: ExportPurpose,
         words: AlbumWords,
-        done: Option<String>,
+        done: Option<Hex<BlobHash>>,
     ) -> Result<()> {
         let file = self.originals.files[index].clone();
         gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }).await?;
-        let stored = find_in_album(&gallery.node, self.album_of(&file), &file.hash).await?;
+        let stored = find_in_album(&gallery.node, self.album_of(&file), file.hash).await?;
         let path = stored.path.ok_or_else(damaged_failure)?;
 
         let changes = run_blocking(move || purpose.changes_to(path.as_ref(), &words)).await?;
@@ -88,7 +90,7 @@ impl Download {
             return Err(Failure::new(Code::TooLarge, why, "add it again"));
         }
 
-        let reader = RangeReader::new(&gallery.node, self.album_of(file), &file.hash, 0..stored_size);
+        let reader = RangeReader::new(&gallery.node, self.album_of(file), file.hash, 0..stored_size);
         let stored = reader.through(&self.mask).into_bytes().await?;
 
         let finished = Box::pin(finishing.finish(decoder, stored, self.recipient)).await;

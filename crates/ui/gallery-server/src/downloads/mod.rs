@@ -12,19 +12,23 @@ use std::collections::{BTreeMap, BTreeSet, VecDeque};
 use std::ops::Range;
 use std::sync::{Arc, OnceLock};
 
+use crate::stored_files::PathHash;
 use axum::body::Body;
 use axum::extract::{Path, State};
 use axum::http::header;
 use axum::http::request::Parts;
 use cli::api::Command as _;
 use codec::FilmChanges;
+use crdt::id::BlobHash;
 use metadata::NameMask;
+use node::ids::AlbumLabel;
+use node::ids::Hex;
 use parking_lot::Mutex;
 use percent_encoding::{AsciiSet, NON_ALPHANUMERIC, utf8_percent_encode};
 use serde::{Deserialize, Serialize};
 
 use super::guests::names::mask_for;
-use super::in_album::InAlbum;
+use super::in_album::PageAlbum;
 use super::json_body::read_json;
 use super::limits::DOWNLOADS_MAX;
 use super::ranges::{self, Content, Output};
@@ -51,9 +55,9 @@ pub(crate) struct Downloads(Mutex<VecDeque<(u64, Arc<Download>)>>);
 
 struct Download {
     /// The album in its address.
-    album_id: String,
+    album_id: AlbumLabel,
     /// By their hashes, the albums of the files that come from other ones.
-    other_albums: BTreeMap<String, String>,
+    other_albums: BTreeMap<Hex<BlobHash>, AlbumLabel>,
     originals: OriginalFiles,
     /// The CRC-32 of each file, once it was read for an archive.
     crcs: Vec<OnceLock<u32>>,
@@ -61,9 +65,9 @@ struct Download {
     mask: NameMask,
     recipient: FileRecipient,
     /// By the hashes of the files that are not sent as they are stored.
-    finished: BTreeMap<String, finished::Finished>,
+    finished: BTreeMap<Hex<BlobHash>, finished::Finished>,
     /// By the hashes of the videos that change while they are sent.
-    changes: BTreeMap<String, FilmChanges>,
+    changes: BTreeMap<Hex<BlobHash>, FilmChanges>,
 }
 
 /// The page's request for a download.
@@ -89,7 +93,7 @@ struct DownloadRequest {
     among_all: bool,
     /// Further images for the same archive, by the ids of their albums.
     #[serde(default)]
-    others: BTreeMap<String, Vec<PageImage>>,
+    others: BTreeMap<AlbumLabel, Vec<PageImage>>,
 }
 
 /// The answer to [`DownloadRequest`].
@@ -104,7 +108,11 @@ struct PreparedDownload {
 }
 
 /// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
-pub(crate) async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Outcome {
+pub(crate) async fn prepare(
+    State(gallery): GalleryState,
+    PageAlbum(album): PageAlbum,
+    body: Body,
+) -> Outcome {
     // Guests have no route to here.
     let wish = read_json(body).await?;
     let download = Download::of(&gallery, album, wish, NameMask::default(), FileRecipient::Member).await?;
@@ -120,7 +128,7 @@ pub(crate) async fn prepare(State(gallery): GalleryState, InAlbum(album): InAlbu
 /// Sends a prepared download.
 pub(crate) async fn fetch(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     Path(number): Path<u64>,
     request: Parts,
 ) -> Outcome {
@@ -132,12 +140,12 @@ pub(crate) async fn fetch(
 
 pub(crate) async fn send_original(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
-    Path(hash): Path<String>,
+    PageAlbum(album): PageAlbum,
+    PathHash(hash): PathHash,
     request: Parts,
 ) -> Outcome {
-    let file = find_in_album(&gallery.node, &album, &hash).await?;
-    let mask = mask_for(&request, &gallery, &album, &hash, file.size).await?;
+    let file = find_in_album(&gallery.node, &album, hash).await?;
+    let mask = mask_for(&request, &gallery, &album, hash, file.size).await?;
     let is_guest = request.extensions.get::<Guest>().is_some();
     let recipient = if is_guest { FileRecipient::Outsider } else { FileRecipient::Member };
 
@@ -155,8 +163,11 @@ async fn send(gallery: Arc<Gallery>, download: Arc<Download>, request: &Parts) -
     if let [file] = &files[..]
         && download.has_fitting_ending(&gallery, file).await?
     {
-        let tag = download.finished.get(&file.hash).map_or(&file.hash, |finished| &finished.tag);
-        let content = Content { content_type: BYTES, len: file.size, tag };
+        let tag = download
+            .finished
+            .get(&file.hash)
+            .map_or_else(|| file.hash.hex(), |finished| finished.tag.clone());
+        let content = Content { content_type: BYTES, len: file.size, tag: &tag };
         let write = |range, output: Output| async move {
             shared.send_range(&gallery, &shared.originals.files[0], range, &output).await
         };
@@ -173,7 +184,7 @@ async fn send(gallery: Arc<Gallery>, download: Arc<Download>, request: &Parts) -
 impl Download {
     async fn of(
         gallery: &Gallery,
-        album_id: String,
+        album_id: AlbumLabel,
         wish: DownloadRequest,
         mask: NameMask,
         recipient: FileRecipient,
@@ -206,7 +217,7 @@ impl Download {
             wish.number_files(&NamePattern::new(pattern)?, &mut originals.files);
         }
 
-        let hashes: Vec<String> = originals.files.iter().map(|file| file.hash.clone()).collect();
+        let hashes: Vec<Hex<BlobHash>> = originals.files.iter().map(|file| file.hash.clone()).collect();
         let crcs = vec![OnceLock::new(); hashes.len()];
         let mut download = Download {
             album_id,
@@ -262,7 +273,7 @@ impl Download {
         file: &'a OriginalFile,
         range: Range<u64>,
     ) -> RangeReader<'a> {
-        let stored = RangeReader::new(&gallery.node, self.album_of(file), &file.hash, range);
+        let stored = RangeReader::new(&gallery.node, self.album_of(file), file.hash, range);
         stored.through(&self.mask).changed_by(self.changes.get(&file.hash))
     }
 
@@ -358,7 +369,7 @@ impl DownloadRequest {
     /// Puts the files into the order in which the page has named them, and gives them numbered names.
     fn number_files(&self, pattern: &NamePattern, files: &mut [OriginalFile]) {
         let images = self.images.iter().chain(self.others.values().flatten());
-        let positions: BTreeMap<&String, usize> = images.map(|image| &image.hash).zip(0..).collect();
+        let positions: BTreeMap<&Hex<BlobHash>, usize> = images.map(|image| &image.hash).zip(0..).collect();
         files.sort_by_key(|file| positions.get(&file.hash).copied().unwrap_or(usize::MAX));
 
         let count = files.len();
@@ -370,7 +381,7 @@ impl DownloadRequest {
     /// The files of these images of one album, in the form that the request asks for.
     async fn list_files(&self, gallery: &Gallery, album: &str, images: &[PageImage]) -> Result<FinishedList> {
         let originals =
-            Originals { images: images.to_vec(), stacks: self.stacks }.in_album(Some(album.to_owned()));
+            Originals { images: images.to_vec(), stacks: self.stacks }.in_album(Some(album.into()));
 
         if self.jpegs.is_some_and(|jpegs| jpegs.long_side == Some(0)) {
             return Err(usage_failure("a picture needs at least one pixel"));
@@ -394,8 +405,8 @@ impl DownloadRequest {
 
 /// Adds the files of another album, and returns the hashes of those that were new. Two albums may each have an `IMG_1.jpg`, and
 /// unpacking must not let one overwrite the other.
-fn add_with_free_names(files: &mut Vec<OriginalFile>, more: Vec<OriginalFile>) -> Vec<String> {
-    let known: BTreeSet<String> = files.iter().map(|file| file.hash.clone()).collect();
+fn add_with_free_names(files: &mut Vec<OriginalFile>, more: Vec<OriginalFile>) -> Vec<Hex<BlobHash>> {
+    let known: BTreeSet<Hex<BlobHash>> = files.iter().map(|file| file.hash.clone()).collect();
     let mut taken: BTreeSet<String> = files.iter().map(|file| file.name.to_lowercase()).collect();
     let mut added = Vec::new();
 

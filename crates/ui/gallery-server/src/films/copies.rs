@@ -12,6 +12,9 @@ use std::time::{Instant, SystemTime};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use codec::UndecodedMedia;
+use crdt::id::BlobHash;
+use node::ids::AlbumLabel;
+use node::ids::Hex;
 use parking_lot::Mutex;
 use tokio_util::sync::CancellationToken;
 
@@ -29,7 +32,7 @@ const PIECE_BYTES: u64 = 512 << 10;
 #[derive(Default)]
 pub(crate) struct Copies {
     /// By the hash of the film.
-    jobs: Mutex<HashMap<String, Job>>,
+    jobs: Mutex<HashMap<Hex<BlobHash>, Job>>,
     /// Held while ffmpeg works.
     turn: tokio::sync::Mutex<()>,
 }
@@ -50,14 +53,14 @@ pub(super) async fn answer(
 ) -> Result<Answer> {
     if let Ok(copy) = File::open(&film.copy_path) {
         let _ = platform::disk::set_modified(Path::new(&film.copy_path), SystemTime::now());
-        return send(copy, &film.hash, request).await;
+        return send(copy, film.hash, request).await;
     }
     let mut jobs = gallery.film_copies.jobs.lock();
     if jobs.len() >= PLAYING_COPIES_WAITING_MAX && !jobs.contains_key(&film.hash) {
         return Err(Failure::new(Code::Busy, "too many videos are being prepared", "try again in a minute"));
     }
     let job = jobs.entry(film.hash.clone()).or_insert_with(|| {
-        platform::tasks::spawn(run_job(gallery.clone(), album.to_owned(), film, kind));
+        platform::tasks::spawn(run_job(gallery.clone(), album.into(), film, kind));
         Job { state: Ok(Progress::new("waiting".to_owned(), 0, 0, "nothing")), asked_at: Instant::now() }
     });
     job.asked_at = Instant::now();
@@ -66,7 +69,7 @@ pub(super) async fn answer(
     Ok(answer)
 }
 
-async fn send(copy: File, hash: &str, request: &Parts) -> Result<Answer> {
+async fn send(copy: File, hash: Hex<BlobHash>, request: &Parts) -> Result<Answer> {
     let (len, copy) = (copy.metadata().map_err(disk_failure)?.len(), Arc::new(copy));
     let content = Content { content_type: "video/mp4", len, tag: &format!("{hash}-{len}") };
     ranges::answer(request, content, |range, output| async move {
@@ -80,10 +83,10 @@ async fn send(copy: File, hash: &str, request: &Parts) -> Result<Answer> {
     .await
 }
 
-async fn run_job(gallery: Arc<Gallery>, album: String, film: StoredFile, kind: UndecodedMedia) {
+async fn run_job(gallery: Arc<Gallery>, album: AlbumLabel, film: StoredFile, kind: UndecodedMedia) {
     // The page learns of a failure when it asks next. Later it may try anew.
     if let Err(failure) = make_copy(&gallery, &album, &film, kind).await
-        && gallery.film_copies.report(&film.hash, Err(failure)).is_continue()
+        && gallery.film_copies.report(film.hash, Err(failure)).is_continue()
     {
         tokio::time::sleep(PLAYING_COPY_WAIT / 4).await;
     }
@@ -98,17 +101,17 @@ async fn make_copy(
 ) -> Result<()> {
     let (copies, stop) = (&gallery.film_copies, CancellationToken::new());
     let report_download = |progress: &Progress| {
-        if copies.report(&film.hash, Ok(progress.clone())).is_break() {
+        if copies.report(film.hash, Ok(progress.clone())).is_break() {
             stop.cancel();
         }
     };
     let borrow = Borrow { hash: film.hash.clone(), name: film.name.clone(), done: None };
     gallery.node.ask_with_progress(borrow, &stop, report_download).await?;
     let _turns = (copies.turn.lock().await, album_import::poster::Turn::wait().await);
-    let (here, reporter) = (find_in_album(&gallery.node, album, &film.hash).await?, gallery.clone());
+    let (here, reporter) = (find_in_album(&gallery.node, album, film.hash).await?, gallery.clone());
     run_blocking(move || convert(&reporter.film_copies, &here, kind)).await??;
     // A purge in the meantime has found no copy to delete.
-    find(&gallery.node, album, &film.hash)
+    find(&gallery.node, album, film.hash)
         .await
         .map(drop)
         .inspect_err(|_| _ = platform::scratch::remove_file(&film.copy_path))
@@ -117,7 +120,7 @@ async fn make_copy(
 fn convert(copies: &Copies, film: &StoredFile, kind: UndecodedMedia) -> Result<()> {
     let path = Path::new(film.path.as_deref().ok_or_else(damaged_failure)?);
     let hash = File::open(path).and_then(|file| Ok(blake3::Hasher::new().update_reader(file)?.finalize()));
-    if !hash.is_ok_and(|hash| hash.to_hex().as_str() == film.hash) {
+    if !hash.is_ok_and(|hash| hash == *film.hash.as_bytes()) {
         return Err(damaged_failure());
     }
     let copy_path = Path::new(&film.copy_path);
@@ -129,7 +132,7 @@ fn convert(copies: &Copies, film: &StoredFile, kind: UndecodedMedia) -> Result<(
     let copy = platform::disk::temp_file(folder).map_err(disk_failure)?;
     let report = &mut |done_ms: u64, total_ms| {
         let progress = Progress::new("converting".to_owned(), done_ms.min(total_ms), total_ms, "share");
-        copies.report(&film.hash, Ok(progress))
+        copies.report(film.hash, Ok(progress))
     };
     video::make_playing_copy(path, video::format_name(kind), copy.path(), bytes_max, report).map_err(
         |failure| match failure.code {
@@ -168,8 +171,8 @@ fn disk_failure(error: std::io::Error) -> Failure {
 
 impl Copies {
     /// Notes how far a job is. Breaks if no page asks for it any more.
-    fn report(&self, hash: &str, state: Result<Progress>) -> ControlFlow<()> {
-        match self.jobs.lock().get_mut(hash).filter(|job| job.asked_at.elapsed() < PLAYING_COPY_WAIT) {
+    fn report(&self, hash: Hex<BlobHash>, state: Result<Progress>) -> ControlFlow<()> {
+        match self.jobs.lock().get_mut(&hash).filter(|job| job.asked_at.elapsed() < PLAYING_COPY_WAIT) {
             Some(job) => job.state = state,
             None => return ControlFlow::Break(()),
         }

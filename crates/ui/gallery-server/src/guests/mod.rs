@@ -10,6 +10,7 @@ mod talk;
 use std::net::IpAddr;
 use std::sync::Arc;
 
+use crate::stored_files::not_in_album;
 use axum::extract::{Request, State};
 use axum::http::header::{self, HeaderValue};
 use axum::http::{Method, StatusCode};
@@ -18,7 +19,7 @@ use axum::{Extension, Router};
 
 use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{self, Site, text_response};
-use crate::in_album::InAlbum;
+use crate::in_album::PageAlbum;
 use crate::refusal_page::{RefusalPage, refuse};
 use crate::responses::{Answer, failure_response, set_header};
 use crate::{Gallery, GalleryState};
@@ -92,10 +93,14 @@ async fn answer(
         return Ok(refusal);
     }
     let mut of_image = WORDS_OF_IMAGE.iter().chain(&CONTENT_OF_IMAGE);
-    let hash = of_image.find_map(|begin| route.strip_prefix(begin)).map(str::to_owned);
+    let hash = of_image.find_map(|begin| route.strip_prefix(begin));
+    let Ok(hash) = hash.map(str::parse).transpose() else {
+        return Ok(failure_response(not_in_album()));
+    };
+    let Some(album) = guest.album else { return Ok(link_has_ended()) };
     let is_about_image = hash.is_some();
     let question = AdmitGuest {
-        album: guest.album.clone(),
+        album,
         maker: guest.maker.clone(),
         grant: guest.grant(),
         hash,
@@ -110,7 +115,7 @@ async fn answer(
     let query = request.uri().query().map(|query| format!("?{query}")).unwrap_or_default();
     let Ok(uri) = format!("/{route}{query}").parse() else { return Ok(no_such_link()) };
     *request.uri_mut() = uri;
-    request.extensions_mut().insert(InAlbum(guest.album.clone()));
+    request.extensions_mut().insert(PageAlbum(album.into()));
     request.extensions_mut().insert(guest.clone());
     connection.set_visitor(Some(&guest.id));
     let answer = next.run(request).await;

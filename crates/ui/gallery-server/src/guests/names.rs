@@ -5,8 +5,10 @@ use std::io;
 use std::sync::Arc;
 
 use axum::http::request::Parts;
+use crdt::id::BlobHash;
 use filters::edit::has_hide;
 use metadata::NameMask;
+use node::ids::Hex;
 
 use crate::Gallery;
 use crate::stored_files::RangeReader;
@@ -19,12 +21,12 @@ pub(crate) async fn mask_for(
     request: &Parts,
     gallery: &Arc<Gallery>,
     album: &str,
-    hash: &str,
+    hash: Hex<BlobHash>,
     size: u64,
 ) -> Result<NameMask> {
     let Some(guest) = request.extensions.get::<Guest>() else { return Ok(NameMask::default()) };
 
-    let question = Details::for_guest(album.to_owned(), hash.to_owned(), guest.grant());
+    let question = Details::for_guest(album.into(), hash, guest.grant());
     let details: ImageDetails = gallery.node.ask(question).await?;
     let is_edit = details.image.recipe.is_some();
     let shown = details.image.stack.as_ref().and_then(|stack| stack.shows.as_ref());
@@ -34,12 +36,12 @@ pub(crate) async fn mask_for(
     if with_names && !is_edit {
         return Ok(NameMask::default());
     }
-    let (gallery, album, hash) = (gallery.clone(), album.to_owned(), hash.to_owned());
+    let (gallery, album, hash) = (gallery.clone(), album.to_owned(), hash);
     let runtime = tokio::runtime::Handle::current();
     run_blocking(move || {
         let mut failure = None;
         let fetch = |start: u64, len: usize| -> io::Result<Vec<u8>> {
-            let reader = RangeReader::new(&gallery.node, &album, &hash, start..start + len as u64);
+            let reader = RangeReader::new(&gallery.node, &album, hash, start..start + len as u64);
             runtime.block_on(reader.into_bytes()).map_err(|why| {
                 failure = Some(why);
                 io::ErrorKind::Other.into()

@@ -2,6 +2,7 @@
 
 use std::sync::Arc;
 
+use crate::stored_files::PathHash;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Path, Query, Request, State};
 use axum::http::header;
@@ -16,7 +17,7 @@ use serde_json::{Value, json};
 use super::word_of;
 use crate::dated_picture::with_date;
 use crate::guard::single_value;
-use crate::in_album::InAlbum;
+use crate::in_album::PageAlbum;
 use crate::limits::GUEST_PIECE_BYTES_MIN;
 use crate::page_files::page_file;
 use crate::responses::{Answer, Outcome, failure_response, object_response, response, usage_failure};
@@ -68,8 +69,12 @@ async fn send_page_file(request: Request) -> Answer {
     })
 }
 
-async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Guest>) -> Outcome {
-    let standing: MyStanding = gallery.node.ask(Standing {}.in_album(Some(guest.album.clone()))).await?;
+async fn show_link(
+    State(gallery): GalleryState,
+    PageAlbum(album): PageAlbum,
+    Extension(guest): Extension<Guest>,
+) -> Outcome {
+    let standing: MyStanding = gallery.node.ask(Standing {}.in_album(Some(album))).await?;
     let may_add = guest.bytes_left.is_some();
     let me = json!({
         "album": standing.album,
@@ -87,9 +92,9 @@ async fn show_link(State(gallery): GalleryState, Extension(guest): Extension<Gue
 
 async fn show_image(
     State(gallery): GalleryState,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     Extension(guest): Extension<Guest>,
-    Path(hash): Path<String>,
+    PathHash(hash): PathHash,
 ) -> Outcome {
     let details: ImageDetails = gallery.node.ask(Details::for_guest(album, hash, guest.grant())).await?;
     let all = |entries: &[ImageEntry]| entries.iter().map(for_guests).collect::<Vec<_>>();

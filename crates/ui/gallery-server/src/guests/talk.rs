@@ -1,5 +1,7 @@
 //! `POST api/talk/HASH`: reads and writes the comments and hearts of a link's guests.
 
+use crate::stored_files::PathHash;
+use crate::stored_files::not_in_album;
 use axum::Extension;
 use axum::body::{Body, to_bytes};
 use axum::extract::{Path, State};
@@ -22,7 +24,7 @@ struct Sent {
 pub(crate) async fn talk(
     State(gallery): GalleryState,
     Extension(guest): Extension<Guest>,
-    Path(hash): Path<String>,
+    PathHash(hash): PathHash,
     body: Body,
 ) -> Outcome {
     let refusal = |code, why| Failure::new(code, why, "ask whoever sent it");
@@ -42,5 +44,6 @@ pub(crate) async fn talk(
         charged.ok_or_else(|| refusal(Code::TooLarge, "this link takes no more comments"))?;
     }
     let Guest { album, id: link, maker, .. } = guest;
+    let album = album.ok_or_else(not_in_album)?;
     Ok(json_response(gallery.node.ask(GuestTalk { album, link, maker, hash, browser, deed }).await))
 }

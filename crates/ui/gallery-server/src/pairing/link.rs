@@ -12,6 +12,7 @@ use cli::sharing::{
     lan_address, new_secret, secret_hash,
 };
 use cli::ui::Ui;
+use node::ids::AlbumLabel;
 use node::run::clock_ms;
 use platform::disk::{self, Readers, Synced};
 use platform::process::{has_screen, start_showing_file};
@@ -28,7 +29,7 @@ pub(crate) struct NewLink {
 }
 
 /// Makes a link. `album` is the id of the album that the page opens with. Blocks.
-pub(crate) fn make_link(wish: &LinkWish, album: Option<String>, holder: Holder) -> Result<NewLink> {
+pub(crate) fn make_link(wish: &LinkWish, album: Option<AlbumLabel>, holder: Holder) -> Result<NewLink> {
     let folder = GalleryFolder::of_home(&wish.home);
     let ip = if wish.phone { lan_address(wish.lan)? } else { THIS_MACHINE };
     let certificate = wish.phone.then(|| folder.certificate(ip)).transpose()?;

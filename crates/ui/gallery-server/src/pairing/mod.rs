@@ -22,7 +22,7 @@ pub(crate) use self::routes::routes;
 use crate::GalleryState;
 use crate::entrances::{Connection, refuse_guesser};
 use crate::guard::{self, Guard, Site, single_value, text_response};
-use crate::in_album::{self, InAlbum};
+use crate::in_album::{self, PageAlbum};
 use crate::limits::GUESS_PAUSE;
 use crate::refusal_page::{self, RefusalPage, refuse};
 use crate::responses::{Answer, response, set_header};
@@ -83,7 +83,7 @@ async fn answer(guard: &Guard, connection: &Connection, mut request: Request, ne
     let former = by_lasting.map(|(former, _)| former).filter(|it| gets_lasting_cookie && it.id != browser.id);
     note_visit(guard, &browser, former).await;
     if let Some(album) = &browser.album {
-        request.extensions_mut().insert(InAlbum(album.clone()));
+        request.extensions_mut().insert(PageAlbum(album.clone()));
     }
     request.extensions_mut().insert(browser);
     in_album::take_from_address(&mut request, &prefix);

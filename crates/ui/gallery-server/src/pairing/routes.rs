@@ -23,7 +23,7 @@ use serde::Deserialize;
 use serde_json::json;
 
 use super::make_link;
-use crate::in_album::InAlbum;
+use crate::in_album::PageAlbum;
 use crate::json_body::read_json;
 use crate::responses::{Answer, Outcome, json_response, object_response, refuse_query, response};
 use crate::{Gallery, GalleryState};
@@ -91,7 +91,7 @@ async fn end_browser(
 async fn list_guest_links(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
 ) -> Answer {
     let node = gallery.node.for_sender(browser.access());
     json_response(node.ask(GuestLinks { end: None }.in_album(Some(album))).await)
@@ -100,7 +100,7 @@ async fn list_guest_links(
 async fn make_guest_link(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     body: Body,
 ) -> Outcome {
     #[derive(Deserialize)]
@@ -136,7 +136,7 @@ async fn make_guest_link(
 async fn end_guest_link(
     State(gallery): GalleryState,
     Extension(browser): Extension<Browser>,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     body: Body,
 ) -> Outcome {
     let node = gallery.node.for_sender(browser.access());

@@ -19,7 +19,9 @@ use std::sync::Arc;
 
 use axum::body::Bytes;
 use cli::api::Command as _;
+use crdt::id::BlobHash;
 use filters::{Raster, Recipe};
+use node::ids::Hex;
 use parking_lot::Mutex;
 use tokio::sync::{OnceCell, Semaphore};
 use tokio_util::sync::CancellationToken;
@@ -111,7 +113,12 @@ impl Pictures {
 
     /// Finds an image, which may be in the trash. The node is asked even if a picture is cached: the image may have been turned
     /// or purged since.
-    pub(crate) async fn find(&self, node: &NodeConnection, album: &str, hash: &str) -> Result<StoredFile> {
+    pub(crate) async fn find(
+        &self,
+        node: &NodeConnection,
+        album: &str,
+        hash: Hex<BlobHash>,
+    ) -> Result<StoredFile> {
         self.note_found(hash, stored_files::find(node, album, hash).await)
     }
 
@@ -120,17 +127,17 @@ impl Pictures {
         &self,
         node: &NodeConnection,
         album: &str,
-        hash: &str,
+        hash: Hex<BlobHash>,
     ) -> Result<StoredFile> {
         self.note_found(hash, stored_files::find_with_boxes(node, album, hash).await)
     }
 
-    fn note_found(&self, hash: &str, image: Result<StoredFile>) -> Result<StoredFile> {
+    fn note_found(&self, hash: Hex<BlobHash>, image: Result<StoredFile>) -> Result<StoredFile> {
         if matches!(&image, Err(failure) if failure.code == Code::NotFound) {
             self.cache.lock().forget(hash);
         }
         if let Some(image) = image.as_ref().ok().filter(|image| image.is_preview_renewed) {
-            self.cache.lock().note_renewed(&image.hash);
+            self.cache.lock().note_renewed(image.hash);
         }
         image
     }
@@ -233,10 +240,10 @@ impl Pictures {
     ) -> Result<(StoredFile, Recipe)> {
         cli::apply::check_recipe_form(&steps.recipe)?;
         let hash = image.hash.clone();
-        let request = PictureOf { hash, whole: false, steps: Some(steps) }.in_album(Some(album.to_owned()));
+        let request = PictureOf { hash, whole: false, steps: Some(steps) }.in_album(Some(album.into()));
         let shown: ShownImage = node.ask(request).await?;
 
-        let source = self.find(node, album, shown.runs_on.as_ref().unwrap_or(&image.hash)).await?;
+        let source = self.find(node, album, shown.runs_on.unwrap_or(image.hash)).await?;
         Ok((StoredFile { turn: image.turn, ..source }, final_recipe(node, &shown, &self.decoder).await?))
     }
 
@@ -345,6 +352,6 @@ async fn find_file(
     image: &StoredFile,
     whole: bool,
 ) -> Result<PictureFile> {
-    let request = PictureOf { hash: image.hash.clone(), whole, steps: None }.in_album(Some(album.to_owned()));
+    let request = PictureOf { hash: image.hash.clone(), whole, steps: None }.in_album(Some(album.into()));
     Ok(node.ask(request).await?.image)
 }

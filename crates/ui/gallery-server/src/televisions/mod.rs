@@ -8,11 +8,15 @@ mod routes;
 use std::collections::BTreeMap;
 use std::sync::Arc;
 
+use crate::stored_files::not_in_album;
 use axum::extract::{FromRequestParts, Path, Request};
 use axum::http::StatusCode;
 use axum::http::request::Parts;
 use axum::middleware::{Next, from_fn};
 use axum::{Extension, Router};
+use crdt::id::BlobHash;
+use node::ids::AlbumLabel;
+use node::ids::Hex;
 
 use crate::Gallery;
 use crate::entrances::Connection;
@@ -69,9 +73,9 @@ fn television_with<'a>(record: &'a Record, secret: &str, connection: &Connection
 /// Proves that a request is from a TV that may see an album, and the image that the address names in its part `{hash}`.
 struct Admitted {
     /// Id of the album.
-    album: String,
+    album: AlbumLabel,
     /// Empty if the address names no image.
-    hash: String,
+    hash: Hex<BlobHash>,
 }
 
 impl FromRequestParts<Arc<Gallery>> for Admitted {
@@ -100,6 +104,7 @@ async fn admit(
     let tv = television_with(&record, secret, connection)
         .ok_or_else(|| Failure::new(Code::Denied, "this TV was not let in", "calotype tv lets it in"))?;
 
+    let hash = hash.map(|text| text.parse()).transpose().map_err(|_| not_in_album())?;
     let question = AdmitGuest {
         album: tv.album.clone(),
         maker: tv.maker.clone(),
@@ -109,5 +114,5 @@ async fn admit(
     gallery.node.ask(question).await?;
 
     connection.set_visitor(Some(&tv.id));
-    Ok(Admitted { album: tv.album.clone(), hash: hash.unwrap_or_default() })
+    Ok(Admitted { album: tv.album.into(), hash: hash.unwrap_or_default() })
 }

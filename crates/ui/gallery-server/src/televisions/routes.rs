@@ -8,6 +8,7 @@ use axum::http::request::Parts;
 use axum::http::{HeaderMap, HeaderName, StatusCode};
 use axum::routing::{get, post};
 use axum::{Extension, Router};
+use node::ids::AlbumLabel;
 use serde::Deserialize;
 use serde_json::{Value, json};
 
@@ -138,7 +139,7 @@ async fn find_position(State(gallery): GalleryState, tv: Admitted) -> Outcome {
     Ok(plain_json(&json!({"offset": page.offset})))
 }
 
-async fn read_tiles(gallery: &Gallery, album: String, from: TilesFrom, limit: usize) -> Result<TilePage> {
+async fn read_tiles(gallery: &Gallery, album: AlbumLabel, from: TilesFrom, limit: usize) -> Result<TilePage> {
     let question = Tiles { album: Some(album), view: outside_view(), from, limit };
     gallery.node.ask(question).await
 }
@@ -161,7 +162,7 @@ async fn send_small_picture(
     Query(query): Query<PictureQuery>,
     headers: HeaderMap,
 ) -> Outcome {
-    send_still_picture(&gallery, &tv.album, &tv.hash, Size::Small, query.turn, &headers).await
+    send_still_picture(&gallery, &tv.album, tv.hash, Size::Small, query.turn, &headers).await
 }
 
 async fn send_large_picture(
@@ -170,9 +171,9 @@ async fn send_large_picture(
     Query(query): Query<PictureQuery>,
     headers: HeaderMap,
 ) -> Outcome {
-    send_still_picture(&gallery, &tv.album, &tv.hash, Size::Television, query.turn, &headers).await
+    send_still_picture(&gallery, &tv.album, tv.hash, Size::Television, query.turn, &headers).await
 }
 
 async fn send_film(State(gallery): GalleryState, tv: Admitted, request: Parts) -> Outcome {
-    films::send_copy(&gallery, &tv.album, &tv.hash, &request).await
+    films::send_copy(&gallery, &tv.album, tv.hash, &request).await
 }

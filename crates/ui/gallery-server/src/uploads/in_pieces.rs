@@ -18,6 +18,9 @@ use axum::extract::{Query, State};
 use axum::http::Uri;
 use axum::routing::post;
 use cli::api::Command as _;
+use crdt::id::BlobHash;
+use node::ids::AlbumLabel;
+use node::ids::Hex;
 use platform::names::Style;
 use serde::{Deserialize, Serialize};
 use tokio_util::sync::CancellationToken;
@@ -27,7 +30,7 @@ use super::inbox::Inbox;
 use super::{busy_failure, check_name, next_data, write_failure};
 use crate::away::PageRoutes;
 use crate::away::Works::Anywhere;
-use crate::in_album::InAlbum;
+use crate::in_album::PageAlbum;
 use crate::json_body::read_json;
 use crate::limits::{
     UPLOAD_FILE_BYTES_MAX, UPLOAD_GROUP_FILES_MAX, UPLOAD_PATH_BYTES_MAX, UPLOAD_PIECE_BYTES_MAX,
@@ -168,7 +171,7 @@ impl Offer {
         &self,
         inbox: &Inbox,
         album: &str,
-        added: &[String],
+        added: &[Hex<BlobHash>],
         files: &[StoredFile],
     ) -> Result<OfferState> {
         let path = self.path(inbox, album)?;
@@ -193,7 +196,7 @@ impl Offer {
     }
 }
 
-async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Outcome {
+async fn check(State(gallery): GalleryState, PageAlbum(album): PageAlbum, body: Body) -> Outcome {
     let (mut offers, inbox) = (read_offers(body).await?, gallery.inbox.clone());
     let (folders, offers) = (offers.take_folders(&inbox, &album), offers.files);
     let (ids, reader): (Vec<String>, _) = (offers.iter().map(Offer::id).collect(), inbox.clone());
@@ -219,7 +222,12 @@ async fn check(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body
     Ok(object_response(&HashMap::from([("files", run_blocking(judge).await?)])))
 }
 
-async fn send(State(gallery): GalleryState, InAlbum(album): InAlbum, uri: Uri, mut body: Body) -> Outcome {
+async fn send(
+    State(gallery): GalleryState,
+    PageAlbum(album): PageAlbum,
+    uri: Uri,
+    mut body: Body,
+) -> Outcome {
     #[derive(Deserialize)]
     struct Place {
         offset: u64,
@@ -257,7 +265,7 @@ async fn send(State(gallery): GalleryState, InAlbum(album): InAlbum, uri: Uri, m
 async fn add(
     State(gallery): GalleryState,
     guest: Option<Extension<Guest>>,
-    InAlbum(album): InAlbum,
+    PageAlbum(album): PageAlbum,
     body: Body,
 ) -> Outcome {
     let offers = read_offers(body).await?;
@@ -275,7 +283,7 @@ async fn add(
 /// Fails with `not_found` if a file is not here whole. Then none is added, so that a pair stays in one command.
 async fn add_files(
     gallery: &Gallery,
-    album: String,
+    album: AlbumLabel,
     guest: Option<Guest>,
     mut offers: Offers,
 ) -> Result<AddAnswer> {
@@ -355,7 +363,7 @@ fn verify(offer: &Offer, path: &Path) -> Result<()> {
     Err(Failure::new(Code::NotFound, format!("{} has not arrived whole", offer.name), "send it again"))
 }
 
-async fn give_up(State(gallery): GalleryState, InAlbum(album): InAlbum, body: Body) -> Outcome {
+async fn give_up(State(gallery): GalleryState, PageAlbum(album): PageAlbum, body: Body) -> Outcome {
     let (offers, inbox) = (read_offers(body).await?.files, gallery.inbox.clone());
     let _turn = gallery.inbox.adding.lock().await;
     let delete =

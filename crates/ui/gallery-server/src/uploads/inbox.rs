@@ -11,6 +11,8 @@ use std::path::{Path, PathBuf};
 use std::sync::Arc;
 use std::time::SystemTime;
 
+use crdt::id::BlobHash;
+use node::ids::Hex;
 use platform::deleting::{Permit, Reason};
 use tokio::sync::{Mutex, Semaphore};
 
@@ -86,22 +88,24 @@ impl Inbox {
     }
 
     /// The hashes under which files with these ids were added. One may have several: with its place and without.
-    pub(crate) fn added_hashes(&self, ids: &[String]) -> HashMap<String, Vec<String>> {
-        let mut hashes: HashMap<String, Vec<String>> =
+    pub(crate) fn added_hashes(&self, ids: &[String]) -> HashMap<String, Vec<Hex<BlobHash>>> {
+        let mut hashes: HashMap<String, Vec<Hex<BlobHash>>> =
             ids.iter().map(|id| (id.clone(), Vec::new())).collect();
         let text = fs::read_to_string(self.folder.join("added")).unwrap_or_default();
         for (id, hash) in text.lines().filter_map(|line| line.split_once(' ')) {
-            if let Some(hashes) =
-                hashes.get_mut(id).filter(|hashes| !hashes.iter().any(|known| known == hash))
-            {
-                hashes.push(hash.to_owned());
+            let Ok(hash) = hash.parse() else { continue };
+            if let Some(hashes) = hashes.get_mut(id).filter(|hashes| !hashes.contains(&hash)) {
+                hashes.push(hash);
             }
         }
         hashes
     }
 
     /// Notes pairs of id and hash. If the note is lost, the files are only sent once more.
-    pub(crate) fn note_added<'a>(&self, files: impl Iterator<Item = (String, &'a String)>) -> io::Result<()> {
+    pub(crate) fn note_added<'a>(
+        &self,
+        files: impl Iterator<Item = (String, &'a Hex<BlobHash>)>,
+    ) -> io::Result<()> {
         let path = self.folder.join("added");
         if Inbox::received_bytes(&path) > ADDED_BYTES_MAX {
             let bytes = fs::read(&path)?;

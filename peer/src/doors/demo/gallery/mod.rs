@@ -23,7 +23,7 @@ pub(crate) async fn show(world: &mut World, ui: &Ui, stop_signal: &mut Signals) 
         for home in [alice.home(), bob.home()] {
             GalleryFolder::of_home(&home).note_words_kept()?;
         }
-        let (home, album) = (alice.home(), Some(sample::ALBUM.to_owned()));
+        let (home, album) = (alice.home(), Some(sample::ALBUM.into()));
         let wish = LinkWish { home, lan: None, album, port: 0, phone: false, lasts: None, by_name: false };
         gallery_server::print_link(wish, alice.control(), ui).await
     };

@@ -24,7 +24,8 @@ pub struct OverruledWork {
     /// Who wrote the value that counts, or removed the photo.
     pub by: Option<String>,
     /// The hash of the photo; empty if it is about the album.
-    pub hash: String,
+    #[serde(with = "node::ids::or_empty")]
+    pub hash: Option<Hex<BlobHash>>,
     /// The name of the photo, while it is in the album.
     pub name: Option<String>,
     #[serde(flatten)]
@@ -46,7 +47,7 @@ impl OverruledWork {
             user: node.name_of(&work.user),
             cause: work.cause,
             by: author_of_winner(album, work).map(|user| node.name_of(&user)),
-            hash: work.file.map(|file| file.hex()).unwrap_or_default(),
+            hash: work.file.map(Hex::from),
             name: work.file.and_then(|file| deed::name_of(album, &file)),
             deed: WorkDeed::of(album, &work.id),
             count: 1,
@@ -74,11 +75,9 @@ impl OverruledWork {
     }
 
     /// One for each of these files that has left the album with such work. The hashes are in hex.
-    pub fn in_trash(node: &Snapshot, album: &Album, hashes: &BTreeSet<&str>) -> Vec<Self> {
+    pub fn in_trash(node: &Snapshot, album: &Album, hashes: &BTreeSet<BlobHash>) -> Vec<Self> {
         let mut found = if hashes.is_empty() { Vec::new() } else { album.overruled() };
-        found.retain(|work| {
-            work.file.is_some_and(|file| hashes.contains(file.hex().as_str()) && !album.names_blob(&file))
-        });
+        found.retain(|work| work.file.is_some_and(|file| hashes.contains(&file) && !album.names_blob(&file)));
         Self::first_of_each(node, album, &found, |work| work.file)
     }
 

@@ -18,7 +18,7 @@ pub struct AboutAlbum {
     /// The name of the image that stands for the album.
     pub cover: Option<String>,
     /// The hash of that image.
-    pub cover_hash: Option<String>,
+    pub cover_hash: Option<Hex<BlobHash>>,
     /// Whether the owner has deleted the album.
     pub deleted: bool,
 }
@@ -28,7 +28,7 @@ impl AboutAlbum {
         let cover = album.cover().and_then(|file| album.images_of_blob(&file).into_iter().next());
         Self {
             description: album.description().map(str::to_owned),
-            cover_hash: cover.as_ref().map(|view| view.image.hash.hex()),
+            cover_hash: cover.as_ref().map(|view| view.image.hash.into()),
             cover: cover.map(|view| view.name),
             deleted: album.is_deleted(),
         }
@@ -66,7 +66,7 @@ pub enum AlbumPart {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ChangedAlbum {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// Id of the command, hex; `null` if the album was so already.
     pub id: Option<String>,
     pub changed: AlbumPart,
@@ -97,7 +97,7 @@ pub(super) fn set_note(
 /// Checks that the user owns the album, and writes the edit that `plan` returns.
 pub(super) async fn change_album(
     node: &Handle,
-    label: Option<String>,
+    label: Option<AlbumLabel>,
     changed: AlbumPart,
     plan: impl FnOnce(&Node, &Album) -> Result<Draft> + Send + 'static,
 ) -> Result<ChangedAlbum> {
@@ -109,7 +109,7 @@ pub(super) async fn change_album(
         let album = album_here(node, id)?;
         let reply = ChangedAlbum {
             album: album.name().to_owned(),
-            album_id: id.hex(),
+            album_id: id.into(),
             id: edit.as_ref().map(|edit| edit.command.hex()),
             changed,
             was,

@@ -55,7 +55,7 @@ impl Command for DeleteAlbum {
         let id = call.node.with(move |node| node.album(call.album.as_deref()).map(Album::id)).await??;
         let only_here = OnlyHere::read(call.node, id).await?;
 
-        let reply = change_album(call.node, Some(id.hex()), AlbumPart::Deleted, plan).await?;
+        let reply = change_album(call.node, Some(id.into()), AlbumPart::Deleted, plan).await?;
         Ok(ChangedAlbum { only_here, ..reply })
     }
 }

@@ -60,7 +60,7 @@ async fn ask_central_for_albums(node: &Handle) -> Result<()> {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct EnteredAlbum {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub owner: String,
     pub role: String,
     pub members: u64,
@@ -96,7 +96,7 @@ impl EnteredAlbum {
         let role = if was_removed_from(node, album) { Role::None } else { rights::shown_role(node, album) };
         Ok(Self {
             album: album.name().to_owned(),
-            album_id: id.hex(),
+            album_id: id.into(),
             owner: owner.unwrap_or_default(),
             role: role.to_string(),
             members: members.count() as u64,

@@ -89,11 +89,11 @@ pub fn warning(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
             (offer.next, note(SuccessionKind::OtherHeirNamed, album, named, text, fix))
         }
     };
-    Some(SuccessionNote { next_id: Some(way_out.hex()), ..warning })
+    Some(SuccessionNote { next_id: Some(way_out.into()), ..warning })
 }
 
 /// The warning as a sentence, for the reply of a command in the album that `label` means.
-pub async fn warning_for(node: &Handle, label: Option<String>) -> Result<Option<String>> {
+pub async fn warning_for(node: &Handle, label: Option<AlbumLabel>) -> Result<Option<String>> {
     let read = move |node: &mut Node| {
         let album = node.album(label.as_deref()).ok()?;
         warning(node, album).map(|note| note.sentence())

@@ -39,7 +39,7 @@ pub struct Albums {
 pub struct AlbumEntry {
     /// A label; two albums may have the same.
     pub name: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub owner: String,
     /// This user's role; `none` if they were removed.
     pub role: String,
@@ -78,7 +78,7 @@ impl Command for List {
             let current = super::album_of_prompt(node, call.album.as_deref());
             let mut albums = known_albums(node);
             for entry in &mut albums {
-                let id = AlbumId::from_hex(&entry.album_id);
+                let id = Some(entry.album_id.0);
                 entry.current = id == current;
                 if entry.here {
                     entry.distinct = id.and_then(|id| twins::count_if_fewer(node.engine.album(&id)?));
@@ -106,7 +106,7 @@ pub fn pick_known_album(node: &Node, label: &str) -> Result<AlbumId> {
     let (mut albums, mut offered) = (Vec::new(), Vec::new());
 
     for entry in known_albums(node) {
-        let Some(id) = AlbumId::from_hex(&entry.album_id) else { continue };
+        let id = entry.album_id.0;
         let is_offered = !entry.here && offers.iter().any(|(_, offer)| offer.next == id);
         let list = if is_offered { &mut offered } else { &mut albums };
         list.push(NamedAlbum { id, name: entry.name, owner: entry.owner });
@@ -126,7 +126,7 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
     let listed = node::account::returning::offered::albums(node).chain(listed).map(|listed| {
         let entry = AlbumEntry {
             name: listed.name.clone(),
-            album_id: listed.album.hex(),
+            album_id: listed.album.into(),
             owner: node.display_name(&listed.owner_id, listed.owner.clone()),
             role: listed.role.clone(),
             current: node.current_album == Some(listed.album),
@@ -146,7 +146,7 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
 
         albums.entry(offer.next).or_insert_with(|| AlbumEntry {
             name: old.name().to_owned(),
-            album_id: offer.next.hex(),
+            album_id: offer.next.into(),
             owner: node.name_of(&offer.by),
             role: role.to_string(),
             ..AlbumEntry::default()
@@ -160,7 +160,7 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
         let owner = album.owner().map(|owner| node.name_of(&owner));
         let entry = AlbumEntry {
             name: album.name().to_owned(),
-            album_id: album.id().hex(),
+            album_id: album.id().into(),
             owner: owner.unwrap_or_default(),
             role: rights::shown_role(node, album).to_string(),
             here: true,
@@ -215,7 +215,7 @@ impl Show for Albums {
                 left(format!("of {}", shorten(&album.owner, USER_NAME_COLUMNS))),
                 left(&album.role),
                 left(images),
-                left(human::short_id(&album.album_id)).paint(|t| paint.dim(t)),
+                left(human::short_id(&album.album_id.hex())).paint(|t| paint.dim(t)),
             ]
         };
         let rows = lay_out_rows("", &self.albums.iter().map(row).collect::<Vec<_>>());

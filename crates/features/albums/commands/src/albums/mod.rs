@@ -18,8 +18,8 @@ pub mod succession_texts;
 use commands_core::prelude::*;
 
 /// The album that the words after a command name, or else `--album`. `None`: the current one.
-pub fn named_album(words: &[String], context: &Context<'_>) -> Result<Option<String>> {
-    match ((!words.is_empty()).then(|| words.join(" ")), context.album_flag()) {
+pub fn named_album(words: &[String], context: &Context<'_>) -> Result<Option<AlbumLabel>> {
+    match ((!words.is_empty()).then(|| AlbumLabel::from(words.join(" "))), context.album_flag()) {
         (Some(named), Some(album)) if named != album => {
             let message = format!("two albums are named: {named} and {album}");
             Err(Failure::new(Code::Usage, message, "name one of them only"))

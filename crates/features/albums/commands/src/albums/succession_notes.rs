@@ -82,7 +82,7 @@ pub fn of(node: &Snapshot) -> Vec<SuccessionNote> {
 }
 
 pub(super) fn note(kind: Kind, album: &Album, user: String, text: String, fix: String) -> SuccessionNote {
-    let (album, album_id) = (album.name().to_owned(), album.id().hex());
+    let (album, album_id) = (album.name().to_owned(), album.id().into());
     SuccessionNote { kind, album, album_id, user, next_id: None, followers: 0, members: 0, text, fix }
 }
 
@@ -116,7 +116,7 @@ fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
     let kind = if has_chosen { Kind::Rival } else { kind };
 
     SuccessionNote {
-        next_id: Some(offer.next.hex()),
+        next_id: Some(offer.next.into()),
         followers,
         members,
         ..note(kind, in_use, heir, text, fix)
@@ -172,7 +172,7 @@ fn of_namesakes(node: &Snapshot) -> Vec<SuccessionNote> {
         let (user, name) = (node.name_of(&listed.owner_id), &listed.name);
         let text = format!("{user} is no longer a member of {name}, and has another album of that name");
         let fix = format!("what you add to {name}@{user} goes to {user}");
-        let next_id = Some(listed.album.hex());
+        let next_id = Some(listed.album.into());
         notes.push(SuccessionNote { next_id, ..note(Kind::Namesake, album, user, text, fix) });
     }
     notes

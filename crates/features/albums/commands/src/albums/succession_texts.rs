@@ -9,11 +9,11 @@ pub struct SuccessionNote {
     pub kind: SuccessionKind,
     /// The album that the user uses.
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// The member whom it is about.
     pub user: String,
     /// Of an offer: the successor, and how many of the old album's members have followed it.
-    pub next_id: Option<String>,
+    pub next_id: Option<Hex<AlbumId>>,
     pub followers: u64,
     pub members: u64,
     pub text: String,
@@ -73,7 +73,7 @@ impl SuccessionNote {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct FollowedAlbum {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub owner: String,
     pub former_owner: String,
     /// This user's role there.

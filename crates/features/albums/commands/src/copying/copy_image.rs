@@ -47,7 +47,7 @@ impl Command for CopyImage {
     const NAME: &str = "copy-image";
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::CutParts(|request, label, node| {
-        Transfer::of_copy(label.map(str::to_owned), request.clone()).uncovered(node)
+        Transfer::of_copy(label.map(AlbumLabel::from), request.clone()).uncovered(node)
     });
     selects_by!(which.select);
     completes_names_in!(which.names);

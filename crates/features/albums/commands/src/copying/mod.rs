@@ -75,7 +75,7 @@ pub struct CopiedImages {
     /// The album that they come from.
     pub album: String,
     pub to: String,
-    pub to_id: String,
+    pub to_id: Hex<AlbumId>,
     /// Whether they were removed from `album`.
     pub moved: bool,
     /// Id of the command in `to`, hex; `null` if nothing had to be written.
@@ -271,7 +271,7 @@ impl Plan {
                 stripped.extend(twins.has(&file).then(|| view.name.clone()));
             }
             if is_new { &mut copied } else { &mut already }
-                .push(RemovedEntry { name: view.name.clone(), hash: twins.target_of(file).hex() });
+                .push(RemovedEntry { name: view.name.clone(), hash: twins.target_of(file).into() });
         }
         let facts = entries.into_facts();
         let new_images =
@@ -325,7 +325,7 @@ impl Plan {
         let report = CopiedImages {
             album: from.name().to_owned(),
             to: to.name().to_owned(),
-            to_id: self.to.hex(),
+            to_id: self.to.into(),
             copied,
             already,
             left: self.left.clone(),

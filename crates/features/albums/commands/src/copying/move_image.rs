@@ -40,7 +40,7 @@ impl Command for MoveImage {
     const NAME: &str = "move-image";
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::CutParts(|request, label, node| {
-        Transfer::of_move(label.map(str::to_owned), request.clone()).uncovered(node)
+        Transfer::of_move(label.map(AlbumLabel::from), request.clone()).uncovered(node)
     });
     deletes_by_names_in!(which.names);
     selects_by!(which.select);

@@ -21,7 +21,7 @@ pub enum WhoseComments {
 }
 
 pub(super) struct Transfer {
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     pub which: ImageChoice,
     pub to: String,
     pub is_move: bool,
@@ -30,11 +30,11 @@ pub(super) struct Transfer {
 }
 
 impl Transfer {
-    pub(super) fn of_copy(album: Option<String>, CopyImage { which, to, comments }: CopyImage) -> Self {
+    pub(super) fn of_copy(album: Option<AlbumLabel>, CopyImage { which, to, comments }: CopyImage) -> Self {
         Transfer { album, which, to, is_move: false, comments }
     }
 
-    pub(super) fn of_move(album: Option<String>, MoveImage { which, to, comments }: MoveImage) -> Self {
+    pub(super) fn of_move(album: Option<AlbumLabel>, MoveImage { which, to, comments }: MoveImage) -> Self {
         Transfer { album, which, to, is_move: true, comments }
     }
 }

@@ -10,7 +10,7 @@ use commands_core::edits::write_admitted_by;
 use commands_core::prelude::*;
 
 /// Checks before any work is done that the user may add images, and returns the album's id.
-pub async fn require_right_to_add(node: &Handle, album_label: Option<String>) -> Result<AlbumId> {
+pub async fn require_right_to_add(node: &Handle, album_label: Option<AlbumLabel>) -> Result<AlbumId> {
     let check_role = move |node: &mut Node| {
         let album = node.album(album_label.as_deref()).map_err(|failure| offer_first_album(node, failure))?;
         rights::require_role(node, album, Role::Contributor)?;
@@ -61,7 +61,7 @@ pub struct KnownEntry {
     pub source: String,
     /// The name that the album shows.
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
 }
 
 /// Adds images that were made of the album's own, as one command, which one `/undo` takes back. Each comes with the name of the
@@ -188,7 +188,7 @@ pub(crate) fn plan_adding(
             IfKnown::AddAgain => None,
         };
         match known_name.or_else(|| new_names.get(&hash).cloned()) {
-            Some(name) => outcome.known.push(KnownEntry { source, name, hash: hash.hex() }),
+            Some(name) => outcome.known.push(KnownEntry { source, name, hash: hash.into() }),
             None => {
                 new_names.insert(hash, image.name.clone());
                 outcome.added.push(hash);

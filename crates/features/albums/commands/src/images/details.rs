@@ -46,7 +46,7 @@ pub struct Elsewhere {
     /// Whether the date is that of another album.
     pub is_date: bool,
     /// The id of the album whose place counts, if that is another one.
-    pub place_album_id: Option<String>,
+    pub place_album_id: Option<Hex<AlbumId>>,
     /// The names of the other albums whose picture of it has a box.
     pub hidden_in: Vec<String>,
 }
@@ -73,25 +73,20 @@ impl ImageDetails {
         }
 
         // Even with originals, nothing beneath a `hide` is given.
-        let photo = BlobHash::from_hex(&self.image.hash).and_then(|file| outside.photo_with(&file));
-        let is_given = |entry: &ImageEntry| {
-            BlobHash::from_hex(&entry.hash)
-                .zip(photo.as_ref())
-                .is_some_and(|(file, photo)| photo.gives(&file))
-        };
+        let photo = outside.photo_with(&self.image.hash);
+        let is_given = |entry: &ImageEntry| photo.as_ref().is_some_and(|photo| photo.gives(&entry.hash));
         self.source = self.source.take().filter(is_given);
         self.versions.retain(is_given);
         self.others.retain(is_given);
 
         for entry in self.entries_mut() {
-            let file = BlobHash::from_hex(&entry.hash);
-            if !file.is_some_and(|file| outside.tells_names(&file)) {
+            if !outside.tells_names(&entry.hash) {
                 entry.people.clear();
             }
 
             entry.tags.take_if(|_| !grant.names);
             if let Some(tags) = &mut entry.tags {
-                tags.retain(|tag| file.is_some_and(|file| outside.tells_tag(&file, tag)));
+                tags.retain(|tag| outside.tells_tag(&entry.hash, tag));
             }
         }
     }
@@ -153,7 +148,7 @@ pub fn details_among(shelf: &Shelf<'_>, file: BlobHash) -> Option<ImageDetails> 
     let hiding = shelf.photo(top).holders().filter(is_other).filter(has_box);
     let elsewhere = Elsewhere {
         is_date: image.taken != view.image.taken,
-        place_album_id: shelf.photo(file).album_of_place().filter(is_other).map(|other| other.id().hex()),
+        place_album_id: shelf.photo(file).album_of_place().filter(is_other).map(|other| other.id().into()),
         hidden_in: hiding.map(|other| other.name().to_owned()).collect(),
     };
 

@@ -38,7 +38,7 @@ pub struct ExportRound {
 /// What a round reports beyond an export.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Followed {
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// How many ops the album had.
     pub ops: u64,
     #[serde(flatten)]
@@ -48,7 +48,7 @@ pub struct Followed {
 /// Is answered when an album has another number of ops or has been continued, or after some seconds.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AwaitChange {
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub ops: u64,
     pub seconds_max: u16,
 }
@@ -82,7 +82,7 @@ impl Command for ExportRound {
         let report = ExportReport { album, dir: dir.display().to_string(), ..ExportReport::default() };
 
         let former = call.node.with(move |node| former_albums(node, id)).await?;
-        let watched = WatchedForOthers::find(call.node, Some(id.hex())).await?;
+        let watched = WatchedForOthers::find(call.node, Some(id.into())).await?;
         let open = move || {
             watched.refuse_watched(&dir)?;
             FollowedFolder::open(dir, id, &former, run, is_first)
@@ -92,7 +92,7 @@ impl Command for ExportRound {
 
         let RoundOutcome { mut report, cleared, .. } =
             bring_up_to_date(call.node, id, folder, images, lost, report, call.progress).await?;
-        report.follow = Some(Box::new(Followed { album_id: id.hex(), ops, cleared }));
+        report.follow = Some(Box::new(Followed { album_id: id.into(), ops, cleared }));
         Ok(report)
     }
 }
@@ -185,7 +185,7 @@ impl Command for AwaitChange {
     type Reply = DoneMessage;
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
-        let id = call.node.with(move |node| node.album_id(Some(&self.album_id))).await??;
+        let id = call.node.with(move |node| node.album_id(Some(&self.album_id.hex()))).await??;
         let deadline = std::time::Instant::now() + Duration::from_secs(self.seconds_max.into());
         let ops = self.ops;
         let is_unchanged = move |node: &mut Node| {

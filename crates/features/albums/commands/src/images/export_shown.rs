@@ -80,7 +80,7 @@ impl Command for ExportShown {
             return Box::pin(write(call.node, writer, listing, call.progress)).await;
         }
 
-        let watched = WatchedForOthers::find(call.node, Some(album.hex())).await?;
+        let watched = WatchedForOthers::find(call.node, Some(album.into())).await?;
         let dir = path.clone();
         let folder = blocking(move || watched.open_export(dir)).await?;
         let order = Order { dir: path, wishes, pattern, force, wanted: photos_by_name };

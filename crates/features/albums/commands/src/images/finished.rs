@@ -38,7 +38,7 @@ const QUALITY_FOR_OTHERS: u8 = 85;
 pub struct Finishing {
     turn: u16,
     /// For an edit, the hash of the file that it goes back to.
-    original: Option<String>,
+    original: Option<Hex<BlobHash>>,
     /// The media type of the finished file.
     media: String,
     changes_format: bool,
@@ -322,7 +322,7 @@ impl Finishing {
             Media::Webp if !is_clip && media_of(photo) != Some(Media::Webp) => Media::Png,
             _ => new_format.or(media_after_turn(stored))?,
         };
-        let original = picture.version.as_ref().map(|_| photo.hash.hex());
+        let original = picture.version.as_ref().map(|_| Hex(photo.hash));
         let loses_exif = media_of(photo) == Some(Media::Tiff) || node::stacks::is_raw(photo);
         Some(Finishing {
             turn,
@@ -412,7 +412,7 @@ impl Finishing {
     ) -> Result<()> {
         transfers::require(node, file, name, progress_sender).await?;
 
-        let original = self.original.as_deref().and_then(BlobHash::from_hex).unwrap_or(file);
+        let original = self.original.map_or(file, |hash| hash.0);
         let needs_original = self.loses_place && self.place.is_none();
         let files = SourceFiles { picture: file, original, needs_original };
         let facts = find_source_facts(node, files, name, progress_sender).await?;

@@ -42,7 +42,7 @@ pub(super) async fn add_as_albums(
             None => create(node, &name).await?,
         };
         let add = AddImage { paths: vec![folder.clone()], ..request.clone() };
-        let (report, _) = add.add_files(Some(id.hex()), FoundBy::User, node, progress_sender).await?;
+        let (report, _) = add.add_files(Some(id.into()), FoundBy::User, node, progress_sender).await?;
 
         central::announce_members(node, id).await;
         albums.push(report);

@@ -40,7 +40,7 @@ impl Typed for GetMetadata {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Metadata {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub owner: String,
     #[serde(flatten)]
     pub about: AboutAlbum,
@@ -112,7 +112,7 @@ impl Command for GetMetadata {
             let owner = album.owner().map(|owner| node.name_of(&owner));
             let metadata = Metadata {
                 album: album.name().to_owned(),
-                album_id: album.id().hex(),
+                album_id: album.id().into(),
                 owner: owner.unwrap_or_default(),
                 about: AboutAlbum::of(album),
                 members: members.collect(),
@@ -134,7 +134,7 @@ impl Command for GetMetadata {
 impl Show for Metadata {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let (album, owner) = (paint.bold(&clean(&self.album)), clean(&self.owner));
-        let id = paint.dim(&clean(&self.album_id));
+        let id = paint.dim(&clean(&self.album_id.hex()));
         let members = human::count(self.members.len() as u64, "member", "members");
         let row = |member: &MemberEntry| {
             let state = if member.online { "online" } else { "offline" };
@@ -194,7 +194,7 @@ fn image_block(DescribedImage { image, facts }: &DescribedImage, paint: Paint) -
         lines.push(human::count(comments.len() as u64, "comment", "comments"));
     }
     lines.extend(Some(remarks(image)).filter(|remarks| !remarks.is_empty()));
-    lines.push(format!("blake3 {}", clean(&image.hash)));
+    lines.push(format!("blake3 {}", clean(&image.hash.hex())));
     let mut out = format!("  {}\n", paint.bold(&shorten(&image.name, 70)));
     out.extend(lines.iter().map(|line| format!("    {line}\n")));
     out

@@ -17,33 +17,33 @@ use commands_core::prelude::*;
 #[derive(Serialize, Deserialize)]
 pub(crate) struct AddedBytes {
     length: u64,
-    hash: String,
+    hash: Hex<BlobHash>,
     /// The hash in the album, which is another one if the GPS location was removed.
-    stored_hash: String,
+    stored_hash: Hex<BlobHash>,
 }
 
 impl AddedBytes {
     /// For a file of this length that was stored as it is.
-    pub(super) fn unchanged(length: u64, hash: &str) -> Self {
-        AddedBytes { length, hash: hash.to_owned(), stored_hash: hash.to_owned() }
+    pub(super) fn unchanged(length: u64, hash: Hex<BlobHash>) -> Self {
+        AddedBytes { length, hash, stored_hash: hash }
     }
 
     /// For a file of this length that was stored without its location. It reads the file.
-    pub(super) fn stripped(path: &Path, length: u64, stored_hash: &str) -> Option<Self> {
-        Some(AddedBytes { length, hash: hash_of_start(path, length)?, stored_hash: stored_hash.to_owned() })
+    pub(super) fn stripped(path: &Path, length: u64, stored_hash: Hex<BlobHash>) -> Option<Self> {
+        Some(AddedBytes { length, hash: hash_of_start(path, length)?, stored_hash })
     }
 
     /// The half's hash in the album, if the file begins with these bytes and is longer now. It reads the file.
     pub(super) fn half_of(&self, path: &Path, length_now: u64) -> Option<BlobHash> {
         let has_grown = length_now > self.length && hash_of_start(path, self.length)? == self.hash;
-        BlobHash::from_hex(&self.stored_hash).filter(|_| has_grown)
+        has_grown.then_some(self.stored_hash.0)
     }
 }
 
-fn hash_of_start(path: &Path, length: u64) -> Option<String> {
+fn hash_of_start(path: &Path, length: u64) -> Option<Hex<BlobHash>> {
     let mut hasher = blake3::Hasher::new();
     hasher.update_reader(File::open(path).ok()?.take(length)).ok()?;
-    Some(hasher.finalize().to_hex().to_string())
+    Some(Hex(BlobHash(hasher.finalize().into())))
 }
 
 /// The hashes that a grown file has in the album.

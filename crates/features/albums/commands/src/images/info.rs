@@ -262,7 +262,7 @@ impl Show for ImageInfo {
             ("stars", stars.into_iter().collect()),
             ("stack", others.iter().map(other).collect()),
             ("versions", versions.iter().map(version).collect()),
-            ("blake3", vec![image.hash.clone()]),
+            ("blake3", vec![image.hash.hex()]),
         ];
         let mut out = format!("{}  in {}\n", paint.bold(&clean(&image.name)), clean(album));
         for (label, mut lines) in fields {

@@ -23,7 +23,7 @@ impl OnePicture {
     /// Finds the picture for a name, and fetches its file. It is converted to `format`, if one is given.
     pub async fn find(
         node: &Handle,
-        (album_label, name): (Option<String>, String),
+        (album_label, name): (Option<AlbumLabel>, String),
         purpose: ExportPurpose,
         format: Option<Media>,
         progress_sender: &ProgressSender,

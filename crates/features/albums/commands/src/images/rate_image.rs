@@ -120,7 +120,7 @@ pub struct RatedImages {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct RatedEntry {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub rating: Rating,
 }
 
@@ -165,7 +165,7 @@ impl Command for RateImage {
 
 async fn rate_images(
     node: &Handle,
-    album_label: Option<String>,
+    album_label: Option<AlbumLabel>,
     which: ImageChoice,
     stars: Stars,
 ) -> Result<RatedImages> {
@@ -203,7 +203,7 @@ async fn rate_images(
         let album_now = album_here(node, id)?;
         let rated = images.into_iter().map(|(name, hash)| {
             let rating = node.rating(album_now, &hash);
-            RatedEntry { name, hash: hash.hex(), rating }
+            RatedEntry { name, hash: hash.into(), rating }
         });
         Ok(RatedImages {
             album,

@@ -65,7 +65,7 @@ pub struct RemoveImage {
 pub struct RemovedImage {
     pub album: String,
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// The files of its stack that went with it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub with: Vec<RemovedEntry>,
@@ -150,7 +150,7 @@ impl RemoveImage {
         (Some(image.removed_by) == node.user() && stacks.is_beneath(&image.image.hash)).then(|| {
             RemovedImages {
                 album: album.name().to_owned(),
-                removed: vec![RemovedEntry { name: image.name.clone(), hash: image.image.hash.hex() }],
+                removed: vec![RemovedEntry { name: image.name.clone(), hash: image.image.hash.into() }],
                 left: Vec::new(),
                 command: None,
             }
@@ -160,7 +160,7 @@ impl RemoveImage {
 
 async fn remove_images(
     node: &Handle,
-    album_label: Option<String>,
+    album_label: Option<AlbumLabel>,
     which: ImageChoice,
 ) -> Result<RemovedImages> {
     let plan_removal = move |node: &Snapshot| {
@@ -175,7 +175,7 @@ async fn remove_images(
             twins::keep_one(&mut left);
         }
         let removed_entries =
-            views.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.hex() });
+            views.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.into() });
         let left = left.into_iter().map(|view| view.name).collect();
         let removal = RemovedImages {
             album: album.name().to_owned(),

@@ -114,7 +114,7 @@ impl Command for Appeared {
         let add = AddImage { paths, strip_gps: self.strip_gps, ..AddImage::default() };
         let mut hashes = BTreeMap::new();
         let adding = add.add_noting_hashes(
-            Some(album.hex()),
+            Some(album.into()),
             FoundBy::Watcher(feed.agreement),
             None,
             call.node,
@@ -156,14 +156,14 @@ struct NewFile {
 
 impl NewFile {
     /// Its hash in the album. `hashes` has those of an import by their paths as text.
-    fn hash_among<'a>(&self, hashes: &'a BTreeMap<String, String>) -> Option<&'a str> {
+    fn hash_among(&self, hashes: &BTreeMap<String, Hex<BlobHash>>) -> Option<Hex<BlobHash>> {
         // Two names that are not Unicode can have the same text.
         let text = self.path.to_str().filter(|text| !text.contains(char::REPLACEMENT_CHARACTER))?;
-        hashes.get(text).map(String::as_str)
+        hashes.get(text).copied()
     }
 
     /// `None` unless the file begins with all that was added from it before. It blocks.
-    fn as_grown(&self, hash: &str, notes: &Notes) -> Option<GrownFile> {
+    fn as_grown(&self, hash: Hex<BlobHash>, notes: &Notes) -> Option<GrownFile> {
         let stamp = self.stamp.as_ref()?;
         let half = notes.added_from(&self.path)?.half_of(&self.path, stamp.length())?;
 
@@ -171,11 +171,11 @@ impl NewFile {
         if !FileStamp::read(&self.path)?.is_like(stamp) {
             return None;
         }
-        Some(GrownFile { half, whole: BlobHash::from_hex(hash)? })
+        Some(GrownFile { half, whole: hash.0 })
     }
 
     /// Notes what the import with this report has made of the file. It blocks.
-    fn note(&self, hash: Option<&str>, report: &AddedImages, notes: &mut Notes) {
+    fn note(&self, hash: Option<Hex<BlobHash>>, report: &AddedImages, notes: &mut Notes) {
         let Some(stamp) = &self.stamp else { return };
         let path = self.path.display().to_string();
 
@@ -196,7 +196,7 @@ impl NewFile {
 
 /// Reads the entries again. A whole file had digits in its name as long as its half was in the album.
 async fn with_present_names(node: &Handle, album: AlbumId, added: &[ImageEntry]) -> Result<Vec<ImageEntry>> {
-    let hashes: Vec<BlobHash> = added.iter().filter_map(|entry| BlobHash::from_hex(&entry.hash)).collect();
+    let hashes: Vec<BlobHash> = added.iter().map(|entry| entry.hash.0).collect();
     node.read_snapshot(move |node| Ok(entries_of(node, album_here(node, album)?, &hashes))).await?
 }
 
@@ -244,7 +244,7 @@ pub(super) async fn albums_with_files_of(node: &Handle, dir: PathBuf) -> Result<
 }
 
 /// Whether a watcher has ever added files to the album with this id in this home.
-pub(super) async fn has_watched_for(node: &Handle, album_id: Option<String>) -> Result<bool> {
+pub(super) async fn has_watched_for(node: &Handle, album_id: Option<AlbumLabel>) -> Result<bool> {
     let Some(album) = album_id.and_then(|id| AlbumId::from_hex(&id)) else { return Ok(false) };
     let db = node.with(|node| node.db().clone()).await?;
 

@@ -30,7 +30,7 @@ pub struct FindWatchedAlbum {
 /// The album that a watched folder feeds.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct WatchedAlbum {
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub album: String,
 }
 
@@ -76,7 +76,7 @@ async fn begin_feed(
     album: &WatchedAlbum,
     settings_file: Option<PathBuf>,
 ) -> Result<Option<FolderFeed>> {
-    let Ok(id) = require_right_to_add(node, Some(album.album_id.clone())).await else {
+    let Ok(id) = require_right_to_add(node, Some(album.album_id.into())).await else {
         return Ok(None);
     };
     FolderFeed::begin(node, dir.display().to_string(), id, settings_file).await.map(Some)
@@ -95,7 +95,7 @@ pub async fn bind_watch_folder(
     node: &Handle,
     settings: &Settings,
     dir: &Path,
-    album_flag: Option<String>,
+    album_flag: Option<AlbumLabel>,
 ) -> Result<FolderOwner> {
     let home = node.with(|node| node.home.path().to_owned()).await?;
     let stored = FolderBinding::read(&settings.file, SETTING)?;
@@ -134,7 +134,7 @@ pub async fn bind_watch_folder(
     let binding = FolderBinding {
         folder: dir.to_owned(),
         home,
-        album: Some(album.album_id.clone()),
+        album: Some(album.album_id.into()),
         with_household: false,
     };
     note_binding(&binding, stored.as_ref(), &settings.file)?;
@@ -183,7 +183,7 @@ fn unclear(why: &str) -> Failure {
     Failure::new(Code::Ambiguous, message, "name the album with --album NAME")
 }
 
-async fn album_named(node: &Handle, label: String) -> Result<WatchedAlbum> {
+async fn album_named(node: &Handle, label: AlbumLabel) -> Result<WatchedAlbum> {
     node.with(move |node| describe(node, node.album_id(Some(&label))?)).await?
 }
 
@@ -191,7 +191,7 @@ async fn album_named(node: &Handle, label: String) -> Result<WatchedAlbum> {
 async fn album_by_files(
     node: &Handle,
     dir: PathBuf,
-    named: Option<String>,
+    named: Option<AlbumLabel>,
     fallback: Fallback,
 ) -> Result<WatchedAlbum> {
     let with_files = albums_with_files_of(node, dir).await?;
@@ -248,7 +248,7 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<WatchedAlbum> {
             "enter it again, or name another with --album NAME",
         ));
     }
-    Ok(WatchedAlbum { album_id: id.hex(), album: name_of(node, id) })
+    Ok(WatchedAlbum { album_id: id.into(), album: name_of(node, id) })
 }
 
 /// The album's name, or the first digits of its id if it has not arrived yet.

@@ -118,10 +118,10 @@ pub(super) struct Notes {
 
 impl Notes {
     /// Fails if the user may not add to the album.
-    pub(super) async fn open(node: &Handle, label: Option<String>) -> Result<Self> {
+    pub(super) async fn open(node: &Handle, label: Option<AlbumLabel>) -> Result<Self> {
         // A service or a setting may name an album that has been continued since.
         let follow = move |node: &mut Node| match node.album_id(label.as_deref()) {
-            Ok(id) if node.followed(id) != id => Some(node.followed(id).hex()),
+            Ok(id) if node.followed(id) != id => Some(node.followed(id).into()),
             _ => label,
         };
         let album = super::adding::require_right_to_add(node, node.with(follow).await?).await?;

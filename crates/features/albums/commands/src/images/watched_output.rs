@@ -16,7 +16,7 @@ pub(super) struct WatchedForOthers(Vec<PathBuf>);
 
 impl WatchedForOthers {
     /// `album` is the label of the album that is exported.
-    pub(crate) async fn find(node: &Handle, album: Option<String>) -> Result<Self> {
+    pub(crate) async fn find(node: &Handle, album: Option<AlbumLabel>) -> Result<Self> {
         let jobs = node.jobs().list();
         let of_others = move |node: &mut Node| {
             let exported = node.followed(node.album_id(album.as_deref())?);

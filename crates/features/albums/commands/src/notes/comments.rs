@@ -28,7 +28,7 @@ pub struct Comments {
 pub struct CommentList {
     pub album: String,
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// The oldest first.
     pub comments: Vec<CommentEntry>,
     /// The comment that the command removed.
@@ -96,7 +96,7 @@ impl Comments {
         let mut list = CommentList {
             album: album.name().to_owned(),
             name: view.name,
-            hash: file.hex(),
+            hash: file.into(),
             comments,
             removed: None,
             id: None,

@@ -136,7 +136,7 @@ impl Plan {
 /// Writes what `make_plan` plans, as one command, and waits until it is on disk.
 pub async fn write_notes(
     node: &Handle,
-    album_label: Option<String>,
+    album_label: Option<AlbumLabel>,
     field: Field,
     make_plan: impl FnOnce(&Snapshot, &Album, &mut Plan) -> Result<()> + Send + 'static,
 ) -> Result<NotedImages> {

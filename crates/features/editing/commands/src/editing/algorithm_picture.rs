@@ -55,7 +55,7 @@ pub(super) async fn make_picture(
     activity: &str,
     progress_sender: &ProgressSender,
 ) -> Result<NewPicture> {
-    require_right_to_add(node, Some(id.hex())).await?;
+    require_right_to_add(node, Some(id.into())).await?;
     commands_core::common::transfers::require(node, photo.hash, &photo.name, progress_sender).await?;
     let _ = progress_sender.try_send(Progress::new(activity, 0, 1, "nothing"));
 

@@ -84,8 +84,7 @@ pub(crate) async fn names_with_more_frames(node: &Handle, mut sources: Vec<Image
 }
 
 async fn images_of(node: &Handle, id: AlbumId, versions: &[ImageEntry]) -> Vec<Image> {
-    let hashes: Vec<BlobHash> =
-        versions.iter().filter_map(|version| BlobHash::from_hex(&version.hash)).collect();
+    let hashes: Vec<BlobHash> = versions.iter().map(|version| version.hash.0).collect();
     let find_versions = move |node: &Snapshot| {
         let Ok(album) = album_here(node, id) else { return Vec::new() };
         let views = hashes.iter().filter_map(|hash| album.images_of_blob(hash).into_iter().next());

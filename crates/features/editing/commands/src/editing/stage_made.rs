@@ -49,7 +49,7 @@ impl StageMade {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct StageRows {
     /// The image on the stage, hex.
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub first: u32,
 }
 
@@ -79,7 +79,7 @@ impl Command for StageRows {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let find_strip = move |node: &mut Node| {
             let id = node.album(call.album.as_deref())?.id();
-            let result = node.stage_result(id).filter(|result| result.image.hex() == self.hash);
+            let result = node.stage_result(id).filter(|result| result.image == self.hash.0);
             let strips = result.map(|result| result.strips()).unwrap_or_default();
             strips.into_iter().find(|strip| strip.rows.start == self.first).ok_or_else(|| {
                 let message = "these rows are not made yet";

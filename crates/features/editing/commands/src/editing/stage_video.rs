@@ -30,7 +30,7 @@ pub(crate) async fn add_clip(
     video: Image,
     progress_sender: &ProgressSender,
 ) -> Result<(BlobHash, String)> {
-    require_right_to_add(node, Some(id.hex())).await?;
+    require_right_to_add(node, Some(id.into())).await?;
     let _ = progress_sender.try_send(Progress::new("making a clip of the video", 0, 1, "nothing"));
     let video_path = lend_copy(node, &video.name, video.hash, Some(progress_sender)).await?;
     // The folder is deleted when this function returns.

@@ -39,7 +39,7 @@ impl Typed for Verify {
 pub struct VersionVerdict {
     pub album: String,
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub source: Option<String>,
     pub version_of: String,
     pub recipe: String,
@@ -101,7 +101,7 @@ impl Command for Verify {
         let mut verdict = VersionVerdict {
             album,
             name: view.name,
-            hash: hash.hex(),
+            hash: hash.into(),
             source: source_name,
             version_of: version.source.hex(),
             recipe: version.recipe.clone(),

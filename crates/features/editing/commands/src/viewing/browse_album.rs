@@ -72,7 +72,7 @@ pub struct ContactSheet {
     /// Only those of them that `search` finds by these words.
     pub words: Option<String>,
     /// Instead of them: the files of the stack of the file with this hash.
-    pub stack_of: Option<String>,
+    pub stack_of: Option<Hex<BlobHash>>,
     /// The hash of the image in the middle.
     pub around: Option<String>,
     /// The middle if the list does not have that image.
@@ -85,7 +85,7 @@ pub struct ContactSheet {
 pub struct SheetPage {
     pub album: String,
     /// By this the next request means the same album, also if that is renamed or another one is entered.
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// Who is logged in.
     pub user: Option<String>,
     /// How many images the whole list has. A file counts once, whatever its names.
@@ -152,7 +152,7 @@ impl ContactSheet {
 
         Ok(SheetPage {
             album: album.name().to_owned(),
-            album_id: album.id().hex(),
+            album_id: album.id().into(),
             user: node.user().map(|user| node.name_of(&user)),
             total,
             offset,
@@ -186,8 +186,8 @@ impl ContactSheet {
     ) -> Result<Vec<ImageView>> {
         if let Some(hash) = &self.stack_of {
             let stacks = stacks::current(node, album);
-            let top = BlobHash::from_hex(hash).map(|file| stacks.top_above(&file).unwrap_or(file));
-            let top_views = top.map(|top| album.images_of_blob(&top)).unwrap_or_default();
+            let top = stacks.top_above(hash).unwrap_or(hash.0);
+            let top_views = album.images_of_blob(&top);
             return Ok(stacks.extend(album, top_views, Reach::Beneath));
         }
 

@@ -17,7 +17,7 @@ use commands_core::selection::image_choice::view_of_removed;
 /// round.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PictureOf {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub whole: bool,
     /// With these, the answer has the file and the recipe that make the image's edit with them.
     #[serde(default, skip_serializing_if = "Option::is_none")]
@@ -51,7 +51,7 @@ impl Command for PictureOf {
             let album = node.album(call.album.as_deref())?;
             // The page also shows images that are in the trash.
             let view = image_with_hash(album, &self.hash).or_else(|failure| {
-                let removed = album.gone().into_iter().find(|view| view.image.hash.hex() == self.hash);
+                let removed = album.gone().into_iter().find(|view| view.image.hash == self.hash.0);
                 removed.as_ref().map(view_of_removed).ok_or(failure)
             })?;
             let (name, turn) = (album.name().to_owned(), album.turn(&view.image.hash));
@@ -81,15 +81,15 @@ impl Command for PictureOf {
             album,
             image: picture_file(call.node, &view, turn, file_choice).await?,
             source: None,
-            runs_on: recipe.is_some().then(|| blob.hex()),
+            runs_on: recipe.is_some().then(|| blob.into()),
             recipe,
         })
     }
 }
 
 /// Finds an image by its hash alone, never by its name: the name of another image may read like this hash.
-pub fn image_with_hash(album: &Album, hash: &str) -> Result<ImageView> {
-    let entry = BlobHash::from_hex(hash).and_then(|hash| album.images_of_blob(&hash).into_iter().next());
+pub fn image_with_hash(album: &Album, hash: &BlobHash) -> Result<ImageView> {
+    let entry = album.images_of_blob(hash).into_iter().next();
     entry.ok_or_else(|| {
         let message = format!("{} does not have this image any more", album.name());
         Failure::new(Code::NotFound, message, "\0/getImages lists what is here")

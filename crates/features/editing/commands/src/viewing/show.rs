@@ -88,7 +88,7 @@ pub struct ShownImage {
     pub recipe: Option<String>,
     /// For [`PictureOf`] with a recipe: the hash of the image on which `recipe` runs.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub runs_on: Option<String>,
+    pub runs_on: Option<Hex<BlobHash>>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -316,7 +316,7 @@ pub async fn load_recipe<Answer: Future<Output = Result<ShownImage>>>(
 ) -> Result<Recipe> {
     let recipe: Recipe = text.parse().map_err(|error: RecipeError| error.failure())?;
     let Some(hash) = recipe.missing_background().map(BlobHash) else { return Ok(recipe) };
-    let request = PictureOf { hash: hash.hex(), whole: true, steps: None }.in_album(Some(album.to_owned()));
+    let request = PictureOf { hash: hash.into(), whole: true, steps: None }.in_album(Some(album.into()));
     let PictureFile { name, path, preview, .. } = ask_node(request).await?.image;
     if preview {
         return Err(not_downloaded(&name));

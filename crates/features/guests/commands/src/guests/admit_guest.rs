@@ -11,11 +11,11 @@ use commands_core::prelude::*;
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct AdmitGuest {
     /// Ids of the album and of the link's maker.
-    pub album: String,
-    pub maker: String,
+    pub album: Hex<AlbumId>,
+    pub maker: Hex<UserId>,
     pub grant: Grant,
     /// The image that the guest asks for.
-    pub hash: Option<String>,
+    pub hash: Option<Hex<BlobHash>>,
     /// Whether the guest asks only for its details or comments. An edited photo has those under the hash of its original.
     pub asks_only_words: bool,
 }
@@ -31,10 +31,10 @@ impl Command for AdmitGuest {
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let AdmitGuest { album, maker, grant, hash, asks_only_words } = self;
-        let id = call.node.with(move |node| shared_album(node, &album, &maker).map(Album::id)).await??;
+        let id = call.node.with(move |node| shared_album(node, album, maker).map(Album::id)).await??;
 
         if let Some(hash) = hash {
-            let file = BlobHash::from_hex(&hash).ok_or_else(not_given)?;
+            let file = hash.0;
             let check = move |node: &Snapshot| {
                 let outside = Outside::of(node, album_here(node, id)?, grant);
                 let photo = outside.photo_with(&file).ok_or_else(not_given)?;

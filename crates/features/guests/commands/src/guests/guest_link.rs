@@ -97,7 +97,7 @@ pub struct GuestLinkEntry {
     pub id: String,
     pub url: String,
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub label: Option<String>,
     pub may_add: bool,
     /// How many more bytes its guests may send.
@@ -124,7 +124,13 @@ pub struct GuestLinkEntry {
 }
 
 impl GuestLinkEntry {
-    pub(super) fn new(record: &Record, guest: &Guest, album: String, served: bool) -> Self {
+    pub(super) fn new(
+        record: &Record,
+        guest: &Guest,
+        album_id: Hex<AlbumId>,
+        album: String,
+        served: bool,
+    ) -> Self {
         let reach = match (guest.entrance().is_in_lan(), &record.proxy) {
             (true, _) => "lan",
             (false, Some(_)) => "proxy",
@@ -134,7 +140,7 @@ impl GuestLinkEntry {
             id: guest.id.clone(),
             url: format!("{}/guest/{}/", record.public_url(guest.entrance()), guest.token),
             album,
-            album_id: guest.album.clone(),
+            album_id,
             label: guest.label.clone(),
             may_add: guest.bytes_left.is_some(),
             bytes_left: guest.bytes_left,
@@ -204,7 +210,7 @@ impl Command for MakeGuestLink {
     type Scope = OfAlbum;
     type Reply = GuestLinkEntry;
 
-    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+    fn given_originals(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         self.originals.then_some(GivenOriginals::ByNewLink(album))
     }
 
@@ -235,7 +241,7 @@ impl Command for MakeGuestLink {
                 id: Record::new_id(),
                 token: new_secret(),
                 address,
-                album,
+                album: Some(album),
                 maker,
                 label,
                 may_download: originals,
@@ -247,26 +253,25 @@ impl Command for MakeGuestLink {
                 until: now + seconds * 1000,
                 announced_in: None,
             };
-            let entry = GuestLinkEntry::new(record, &guest, name, false);
+            let entry = GuestLinkEntry::new(record, &guest, album, name, false);
             record.guests.push(guest.clone());
             Ok((folder.clone(), guest, entry))
         })
         .await?;
 
-        let withheld = withheld_from(call.node, &guest).await?;
+        let withheld = withheld_from(call.node, album, &guest).await?;
         let address = guest.address;
-        announce(call.node, guest).await?;
+        announce(call.node, album, guest).await?;
         entry.served = blocking(move || folder.wait_until_served(address)).await;
         Ok(GuestLinkEntry { withheld, ..entry })
     }
 }
 
-async fn withheld_from(node: &Handle, guest: &Guest) -> Result<Vec<LeftOut>> {
-    let label = guest.album.clone();
+async fn withheld_from(node: &Handle, album: Hex<AlbumId>, guest: &Guest) -> Result<Vec<LeftOut>> {
     let grant = Grant { chosen: guest.chosen.clone(), ..Grant::default() };
 
     let find = move |node: &Snapshot| {
-        let Ok(album) = node.album(Some(&label)) else { return Vec::new() };
+        let Ok(album) = node.album(Some(&album.hex())) else { return Vec::new() };
         let stacks = node::stacks::current(node, album);
         let outside = Outside::of(node, album, grant);
 
@@ -284,8 +289,8 @@ async fn withheld_from(node: &Handle, guest: &Guest) -> Result<Vec<LeftOut>> {
 }
 
 /// Tells the members of a new link. If that fails, the link ends.
-async fn announce(node: &Handle, guest: Guest) -> Result<()> {
-    let Guest { id, album, made, until, chosen, .. } = guest;
+async fn announce(node: &Handle, album: Hex<AlbumId>, guest: Guest) -> Result<()> {
+    let Guest { id, made, until, chosen, .. } = guest;
     let extent = if chosen.is_some() { Extent::ChosenPhotos } else { Extent::WholeAlbum };
     let terms = Terms::Guests { until, extent };
     let announcement = Announcement { album: album.clone(), id: id.clone(), made, terms };

@@ -68,8 +68,9 @@ impl Command for GuestLinks {
         let look = move |node: &mut Node| {
             let chosen = label.map(|label| node.album_id(Some(&label))).transpose()?;
             let (mut names, mut lost) = (BTreeMap::new(), BTreeSet::new());
-            let guests = record.guests.iter().map(|guest| (&guest.id, &guest.album, &guest.maker));
-            let tvs = record.televisions.live(clock_ms()).map(|tv| (&tv.id, &tv.album, &tv.maker));
+            let guests =
+                record.guests.iter().filter_map(|guest| Some((&guest.id, guest.album?, guest.maker)));
+            let tvs = record.televisions.live(clock_ms()).map(|tv| (&tv.id, tv.album, tv.maker));
             for (id, album_id, maker) in guests.chain(tvs) {
                 match shared_album(node, album_id, maker) {
                     Ok(album) => drop(names.insert(album_id.clone(), album.name().to_owned())),
@@ -77,13 +78,13 @@ impl Command for GuestLinks {
                     Err(_) => {}
                 }
             }
-            Ok::<_, Failure>((chosen.map(|id| id.hex()), names, lost))
+            Ok::<_, Failure>((chosen.map(Hex), names, lost))
         };
         let (chosen, names, lost) = call.node.with(look).await??;
         let list = move || {
             let now = clock_ms();
             let is_listed =
-                |guest: &Guest| guest.is_live(now) && chosen.as_ref().is_none_or(|id| *id == guest.album);
+                |guest: &Guest| guest.is_live(now) && chosen.is_none_or(|id| Some(id) == guest.album);
             let is_listed_tv =
                 |tv: &Television| now < tv.until && chosen.as_ref().is_none_or(|id| *id == tv.album);
             let (record, ended) = folder.change(|record| {
@@ -110,11 +111,20 @@ impl Command for GuestLinks {
                 let why = format!("no open guest link has the id \"{}\"", shorten(&id, USER_NAME_COLUMNS));
                 return Err(Failure::new(Code::NotFound, why, "\0/guestLinks lists them"));
             }
-            let name = |album: &String| names.get(album).cloned().unwrap_or_else(|| human::short_id(album));
-            let entry = |guest: &Guest| {
-                GuestLinkEntry::new(&record, guest, name(&guest.album), folder.is_served(guest.address))
+            let name = |album: &Hex<AlbumId>| {
+                names.get(album).cloned().unwrap_or_else(|| human::short_id(&album.hex()))
             };
-            let links = record.guests.iter().filter(|guest| is_listed(guest)).map(entry).collect();
+            let entry = |guest: &Guest| {
+                let album = guest.album?;
+                Some(GuestLinkEntry::new(
+                    &record,
+                    guest,
+                    album,
+                    name(&album),
+                    folder.is_served(guest.address),
+                ))
+            };
+            let links = record.guests.iter().filter(|guest| is_listed(guest)).filter_map(entry).collect();
             let tv_entry = |tv: &Television| TvEntry::new(tv, name(&tv.album), folder.is_served(tv.address));
             let tvs = record.televisions.live(now).filter(|tv| is_listed_tv(tv)).map(tv_entry).collect();
             Ok(GuestLinkList { links, tvs, ended })

@@ -13,10 +13,10 @@ use commands_core::prelude::*;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct GuestTalk {
     /// Ids of the album, the link and its maker.
-    pub album: String,
+    pub album: Hex<AlbumId>,
     pub link: String,
-    pub maker: String,
-    pub hash: String,
+    pub maker: Hex<UserId>,
+    pub hash: Hex<BlobHash>,
     /// Drawn by the guest's browser. It lets that browser take back what it wrote.
     pub browser: Secret,
     pub deed: Option<GuestDeed>,
@@ -38,8 +38,8 @@ impl Command for GuestTalk {
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let talk = move |node: &mut Node| {
-            let album = shared_album(node, &self.album, &self.maker)?;
-            let file = BlobHash::from_hex(&self.hash).filter(|file| album.glances_of(file).next().is_some());
+            let album = shared_album(node, self.album, self.maker)?;
+            let file = Some(self.hash.0).filter(|file| album.glances_of(file).next().is_some());
             let file = file.ok_or_else(|| {
                 Failure::new(Code::NotFound, "the album does not have this image", "load the page again")
             })?;

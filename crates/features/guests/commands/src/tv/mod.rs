@@ -56,7 +56,7 @@ impl Typed for Arguments {
 
         // The TV shows the command without an album, so one that was named at the first step counts before the current one.
         let record = GalleryFolder::of_home(&context.settings.home.value).read().unwrap_or_default();
-        let invited_album = record.televisions.invited_album(clock_ms());
+        let invited_album = record.televisions.invited_album(clock_ms()).map(AlbumLabel::from);
         let album = context.album_flag().or(invited_album).or_else(|| context.album());
 
         let digits = self.digits.concat();
@@ -171,7 +171,7 @@ pub struct TvEntry {
     /// The TV's own address when it was let in.
     pub machine: String,
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub label: Option<String>,
     /// Whether the gallery listens for it now.
     pub served: bool,
@@ -333,8 +333,8 @@ impl Show for TvEntry {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct CheckTvAlbum {
     /// Ids of the album and of who let the TV in.
-    pub album: String,
-    pub maker: String,
+    pub album: Hex<AlbumId>,
+    pub maker: Hex<UserId>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -356,7 +356,7 @@ impl Command for CheckTvAlbum {
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let look = move |node: &mut Node| {
-            let album = shared_album(node, &self.album, &self.maker)?;
+            let album = shared_album(node, self.album, self.maker)?;
             Ok::<_, Failure>(TvAlbum { name: album.name().to_owned(), mark: album.received().to_string() })
         };
         call.node.with(look).await?

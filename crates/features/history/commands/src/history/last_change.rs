@@ -85,7 +85,7 @@ pub struct LastChange {}
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct UndoTarget {
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// What `--album` takes for the album: its name, or its id if another album has that name too.
     pub label: String,
     /// Id of the command that `undo` would take back, hex; `null` if there is no recent one.
@@ -106,11 +106,10 @@ impl Command for LastChange {
             let album = node.album(call.album.as_deref())?;
             let command = first_by_person(node, album, album.history().take(RECENT_COMMANDS_MAX));
 
-            let album_id = album.id().hex();
             let is_name_enough = node.album_id(Some(album.name())).is_ok_and(|id| id == album.id());
-            let label = if is_name_enough { album.name().to_owned() } else { album_id.clone() };
+            let label = if is_name_enough { album.name().to_owned() } else { album.id().hex() };
 
-            Ok(UndoTarget { album_id, label, command: command.map(|id| id.hex()) })
+            Ok(UndoTarget { album_id: album.id().into(), label, command: command.map(|id| id.hex()) })
         };
         call.node.read_snapshot(read).await?
     }

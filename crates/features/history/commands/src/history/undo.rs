@@ -131,7 +131,7 @@ impl UndoReport {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct LeftEntry {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// Why the image was not changed. `gone`: somebody has removed it since. `here`: somebody has added it again since.
     /// `unwanted`: another command removed it too. `purged`: somebody has purged it since.
     pub why: String,
@@ -140,7 +140,7 @@ pub struct LeftEntry {
 /// An undo may take back an edit, or the choice of the picture that is shown.
 /// These undos are carried out together, so only what each album shows after the last one counts.
 pub fn uncovered_by_undos(undos: &[InAlbum<Undo>], node: &Snapshot) -> Result<Vec<UncoveredPhoto>> {
-    let mut by_album: BTreeMap<Option<String>, Vec<InAlbum<Undo>>> = BTreeMap::new();
+    let mut by_album: BTreeMap<Option<AlbumLabel>, Vec<InAlbum<Undo>>> = BTreeMap::new();
     for undo in undos {
         let parts = undos_of_change(node, undo);
         for part in if parts.is_empty() { vec![undo.clone()] } else { parts } {
@@ -212,7 +212,7 @@ impl Command for Undo {
     const NAME: &str = "undo";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::CutParts(|undo, label, node| {
-        uncovered_by_undos(&[undo.clone().in_album(label.map(str::to_owned))], node)
+        uncovered_by_undos(&[undo.clone().in_album(label.map(AlbumLabel::from))], node)
     });
     changes_album!();
 
@@ -264,7 +264,7 @@ pub fn outcome_text(report: &UndoReport) -> String {
 impl Undo {
     async fn admitted_edit(
         self,
-        album_label: Option<String>,
+        album_label: Option<AlbumLabel>,
         node: &Handle,
     ) -> Result<(Prepared, PlannedEdit)> {
         let (prepared, edit) =
@@ -273,7 +273,7 @@ impl Undo {
     }
 
     /// Fails with the gate's question about any part of the command's change, if it has one, and changes nothing.
-    pub async fn ask_first(self, album_label: Option<String>, node: &Handle) -> Result<()> {
+    pub async fn ask_first(self, album_label: Option<AlbumLabel>, node: &Handle) -> Result<()> {
         let find_parts = move |node: &Snapshot| {
             let undo = self.in_album(album_label);
             let parts = undos_of_change(node, &undo);
@@ -286,7 +286,11 @@ impl Undo {
     }
 
     /// Takes the command back in its own album, durably.
-    pub(crate) async fn carry_out(self, album_label: Option<String>, node: &Handle) -> Result<UndoReport> {
+    pub(crate) async fn carry_out(
+        self,
+        album_label: Option<AlbumLabel>,
+        node: &Handle,
+    ) -> Result<UndoReport> {
         let ((mut report, mut files, check, removed, shown_before), edit) =
             Box::pin(self.admitted_edit(album_label.clone(), node)).await?;
         let album = edit.album();
@@ -359,7 +363,7 @@ impl Undo {
             }
             .into(),
             name: entry.name,
-            hash: entry.hash.hex(),
+            hash: entry.hash.into(),
         });
         let mut left_entries: Vec<LeftEntry> = left_entries.chain(purged_entries).collect();
         left_entries.extend(leave_out_unrestorable(node, album, &mut undo.revision.again));
@@ -488,7 +492,11 @@ fn leave_out_unrestorable(node: &Snapshot, album: &Album, again: &mut Vec<FactId
         refused.map(|gone| (gone.image.name, gone.image.hash)).collect();
     again.retain(|id| match album.entry_now(id) {
         Some(image) if refused.contains(&(image.name.clone(), image.hash)) => {
-            left_entries.push(LeftEntry { name: image.name, hash: image.hash.hex(), why: "unwanted".into() });
+            left_entries.push(LeftEntry {
+                name: image.name,
+                hash: image.hash.into(),
+                why: "unwanted".into(),
+            });
             false
         }
         _ => true,
@@ -661,6 +669,6 @@ fn check_undo(node: &Snapshot, album: &Album, undo: &mut Revision) -> Result<Vec
     let purged: BTreeMap<_, _> = album.purged_by(&others).into_iter().map(|it| (it.id, it.image)).collect();
     let left_images = undo.again.extract_if(.., |id| purged.contains_key(id)).map(|id| &purged[&id]);
     Ok(left_images
-        .map(|it| LeftEntry { name: it.name.clone(), hash: it.hash.hex(), why: "purged".into() })
+        .map(|it| LeftEntry { name: it.name.clone(), hash: it.hash.into(), why: "purged".into() })
         .collect())
 }

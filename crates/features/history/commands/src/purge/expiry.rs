@@ -12,7 +12,7 @@ pub struct ExpireTrash {
 }
 
 impl ExpireTrash {
-    pub(crate) fn new(album: Option<String>, time: &str) -> Result<InAlbum<Self>> {
+    pub(crate) fn new(album: Option<AlbumLabel>, time: &str) -> Result<InAlbum<Self>> {
         let wrong = |hint: &str| {
             let message = format!("{time:?} is no time after which the trash can expire");
             Failure::new(Code::Usage, message, format!("{hint}; --expire never ends it"))

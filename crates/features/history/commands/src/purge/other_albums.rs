@@ -8,7 +8,7 @@ use commands_core::prelude::*;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub(crate) struct AlsoInAlbum {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// Their names there.
     pub images: Vec<String>,
 }
@@ -28,7 +28,11 @@ impl AlsoInAlbum {
             let mut images: Vec<String> = entries.map(|view| view.name).collect();
             images.sort();
             if !images.is_empty() {
-                list.push(AlsoInAlbum { album: album.name().to_owned(), album_id: album.id().hex(), images });
+                list.push(AlsoInAlbum {
+                    album: album.name().to_owned(),
+                    album_id: album.id().into(),
+                    images,
+                });
             }
         }
         list.sort_by(|one, other| one.album.cmp(&other.album));

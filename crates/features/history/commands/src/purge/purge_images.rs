@@ -115,7 +115,7 @@ pub struct PurgedImages {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct PurgedImage {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub size: u64,
     /// Whether it was not chosen, but goes as a version of one that was.
     pub is_version: bool,
@@ -131,7 +131,7 @@ impl Purge {
     }
 
     /// Asks whether to purge what `facts` lists.
-    fn question(self, album: Option<String>, facts: PurgeQuestion) -> Question {
+    fn question(self, album: Option<AlbumLabel>, facts: PurgeQuestion) -> Question {
         let confirmed = Self { consent: Consent::Listed(facts.fingerprint.clone()), ..self }.in_album(album);
         Question::about(
             facts,
@@ -169,7 +169,7 @@ impl Purge {
             ..PurgeRemarks::default()
         };
         let stays_for_other_album = |file: &BlobHash| {
-            let mut others = remarks.also_in.iter().filter_map(|other| AlbumId::from_hex(&other.album_id));
+            let mut others = remarks.also_in.iter().map(|other| other.album_id.0);
             node.engine.is_here(file)
                 && others.any(|id| node.engine.album(&id).is_some_and(|it| it.names_blob(file)))
         };
@@ -182,7 +182,7 @@ impl Purge {
         let last_copies = last_files.len() as u64;
         remarks.recoverable = Recoverable::find(node, last_files.clone());
 
-        let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.as_str());
+        let hashes = images.iter().filter(|_| self.consent == Consent::Ask).map(|image| image.hash.0);
         let overruled = OverruledWork::in_trash(node, album, &hashes.collect());
 
         let (id, album, delay) = (album.id(), album.name().to_owned(), node::purge::delay(node).as_secs());
@@ -292,7 +292,7 @@ impl Command for Purge {
         let mut purged = match planned {
             Planned::Purge(purged) => purged,
             Planned::Question(mut facts) => {
-                let files = facts.images.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
+                let files = facts.images.iter().map(|image| image.hash.0).collect();
                 facts.remarks.former_vaults =
                     Box::pin(vaults_commands::continued::keeping(call.node, album, files)).await?;
                 return Err(self.question(call.album, facts).because("this deletes permanently"));
@@ -308,8 +308,7 @@ impl Command for Purge {
         // What cannot be deleted now expires within a week.
         let _ = blocking(move || blobs.remove_uploads_named(&names)).await;
 
-        let files =
-            purged.purged.iter().filter_map(|image| Some((BlobHash::from_hex(&image.hash)?, image.size)));
+        let files = purged.purged.iter().filter_map(|image| Some((image.hash.0, image.size)));
         let files = files.collect();
         let features: Vec<_> = call.node.features.iter().collect();
         for feature in features {
@@ -364,7 +363,7 @@ async fn note_confirmed(
 ) -> Result<()> {
     let read = move |node: &Snapshot| {
         let confirmed = for_adders::confirmed_in(node, album).into_iter();
-        confirmed.map(|(user, file)| (node.name_of(&user), file.hex())).collect::<BTreeSet<_>>()
+        confirmed.map(|(user, file)| (node.name_of(&user), Hex(file))).collect::<BTreeSet<_>>()
     };
     let confirmed = node.read_snapshot(read).await?;
 
@@ -508,7 +507,7 @@ fn list_images<'a>(
         let is_version = !chosen.contains(&image.hash);
         let listed = images.entry((is_version, &image.name, image.hash)).or_insert_with(|| PurgedImage {
             name: image.name.clone(),
-            hash: image.hash.hex(),
+            hash: image.hash.into(),
             size: image.size,
             is_version,
             in_album: false,
@@ -591,7 +590,7 @@ impl Show for PurgeQuestion {
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let remarks = &self.remarks;
-        let hashes: BTreeSet<_> = remarks.overruled.iter().map(|work| &work.hash).collect();
+        let hashes: BTreeSet<_> = remarks.overruled.iter().filter_map(|work| work.hash).collect();
         let names = names_of(&self.images, |image| hashes.contains(&image.hash));
 
         let delay = period::text(Duration::from_secs(self.delay));

@@ -210,7 +210,7 @@ fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
         user: node.name_of(&purges[0].user),
         at: rfc3339(purges[0].at),
         expired: purges[0].is_expiry,
-        images: images.map(|(name, hash)| RemovedEntry { name, hash: hash.hex() }).collect(),
+        images: images.map(|(name, hash)| RemovedEntry { name, hash: hash.into() }).collect(),
         seconds_left: time_left.as_secs() + u64::from(time_left.subsec_nanos() > 0),
         devices: device_states(node, album, &ops),
     }

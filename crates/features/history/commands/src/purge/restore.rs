@@ -154,7 +154,7 @@ impl Returning {
 impl RestoreImages {
     async fn admitted_edit(
         self,
-        album_label: Option<String>,
+        album_label: Option<AlbumLabel>,
         node: &Handle,
     ) -> Result<(Returning, PlannedEdit)> {
         let way = Way::Unchanged(self.album_choice);
@@ -164,7 +164,7 @@ impl RestoreImages {
     }
 
     /// Fails with the gate's question, if it has one, and changes nothing.
-    pub async fn ask_first(self, album_label: Option<String>, node: &Handle) -> Result<()> {
+    pub async fn ask_first(self, album_label: Option<AlbumLabel>, node: &Handle) -> Result<()> {
         only_question(Box::pin(self.admitted_edit(album_label.clone(), node)).await)
     }
 

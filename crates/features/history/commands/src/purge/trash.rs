@@ -81,7 +81,7 @@ pub struct TrashList {
 pub struct TrashEntry {
     /// With `~` and 6 hex digits if several images in the trash have this name.
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub size: u64,
     pub author: String,
     pub added: String,
@@ -162,7 +162,7 @@ impl Trash {
                 view.image.version.map(|version| (version.source.hex(), version.recipe)).unzip();
             TrashEntry {
                 name,
-                hash: view.image.hash.hex(),
+                hash: view.image.hash.into(),
                 size: view.image.size,
                 author: node.name_of(&view.added_by),
                 added: rfc3339(view.image.at),
@@ -175,7 +175,7 @@ impl Trash {
             }
         });
         let images: Vec<TrashEntry> = images.collect();
-        let hashes = images.iter().map(|image| image.hash.as_str()).collect();
+        let hashes = images.iter().map(|image| image.hash.0).collect();
         let overruled = OverruledWork::in_trash(node, album, &hashes);
 
         let trash = TrashList {
@@ -201,7 +201,8 @@ impl Show for TrashList {
     }
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
-        let overruled: BTreeMap<_, _> = self.overruled.iter().map(|work| (&work.hash, work)).collect();
+        let overruled: BTreeMap<_, _> =
+            self.overruled.iter().filter_map(|work| Some((work.hash?, work))).collect();
         let row = |image: &TrashEntry| {
             let work = overruled.get(&image.hash).map(|work| work.remark());
             let recipe = image.recipe.as_deref().map(effects::short_name);

@@ -44,7 +44,7 @@ const WORDS_PER_LINE: usize = 6;
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Session {
     pub user: String,
-    pub user_id: String,
+    pub user_id: Hex<UserId>,
     pub device: String,
     pub central: String,
     /// Whether the account was made just now.
@@ -66,7 +66,7 @@ impl Session {
                 node.account.as_ref().ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", ""))?;
             Ok(Self {
                 user: account.name.clone(),
-                user_id: account.certificate.user().hex(),
+                user_id: account.certificate.user().into(),
                 device: account.certificate.device.hex(),
                 central: node.central.address.clone().unwrap_or_default(),
                 registered: recovery_words.is_some(),

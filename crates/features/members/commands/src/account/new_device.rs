@@ -26,7 +26,7 @@ const SETTINGS_NOTE: &str = "settings do not come with the account: unless you h
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct RecoveredAccount {
     pub user: String,
-    pub user_id: String,
+    pub user_id: Hex<UserId>,
     pub device: String,
     pub label: String,
     pub central: String,
@@ -79,7 +79,7 @@ impl RecoveredAccount {
         let account = account.ok_or_else(|| Failure::new(Code::Auth, "nobody is logged in", ""))?;
         Ok(Self {
             user: account.name.clone(),
-            user_id: account.certificate.user().hex(),
+            user_id: account.certificate.user().into(),
             device: account.certificate.device.hex(),
             label: node.config.device_name.clone(),
             central: node.central.address.clone().unwrap_or_default(),

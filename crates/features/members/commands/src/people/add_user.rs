@@ -49,7 +49,7 @@ impl Command for AddUser {
     type Scope = OfAlbum;
     type Reply = Membership;
 
-    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+    fn given_originals(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         (self.role == Some(GivenRole::Curator)).then_some(GivenOriginals::InTrash(album))
     }
 

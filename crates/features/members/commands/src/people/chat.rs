@@ -57,7 +57,7 @@ pub struct Chat {
 }
 
 impl Chat {
-    pub fn removing(album: Option<String>, lines: OwnLines) -> InAlbum<Self> {
+    pub fn removing(album: Option<AlbumLabel>, lines: OwnLines) -> InAlbum<Self> {
         Self { remove: Some(lines), ..Self::default() }.in_album(album)
     }
 }

@@ -52,7 +52,7 @@ impl Command for InviteLink {
     type Scope = OfAlbum;
     type Reply = MadeLink;
 
-    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+    fn given_originals(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         (self.role == Role::Curator.to_string()).then_some(GivenOriginals::InTrash(album))
     }
 
@@ -143,7 +143,7 @@ pub fn entries(node: &Node) -> impl Iterator<Item = InviteEntry> {
             number,
             code: None,
             album: album.name().to_owned(),
-            album_id: album.id().hex(),
+            album_id: Some(album.id().into()),
             role: fact.role.to_string(),
             state: format!("{:?}", link.state).to_lowercase(),
             expires: rfc3339(fact.until),

@@ -31,7 +31,8 @@ pub struct InviteEntry {
     pub code: Option<String>,
     pub album: String,
     /// Empty if the code has no album, or that is not here any more.
-    pub album_id: String,
+    #[serde(with = "node::ids::or_empty")]
+    pub album_id: Option<Hex<AlbumId>>,
     pub role: String,
     /// `open`, `taken` (somebody is using it now), `used`, `burnt` (used up by a wrong guess), `closed` or `expired`,
     /// according to the central's last answer.
@@ -85,7 +86,7 @@ impl Command for Invites {
                     code: matches!(state, MailboxState::Open | MailboxState::Taken)
                         .then(|| own_code.code().to_string()),
                     album: album.map(|album| album.name().to_owned()).unwrap_or_default(),
-                    album_id: album.map(|album| album.id().hex()).unwrap_or_default(),
+                    album_id: album.map(|album| album.id().into()),
                     role: own_code.role.to_string(),
                     back: own_code.returning_member.map(|member| node.name_of(&member)),
                     state: format!("{state:?}").to_lowercase(),

@@ -39,7 +39,7 @@ pub struct MemberList {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Member {
     pub user: String,
-    pub user_id: String,
+    pub user_id: Hex<UserId>,
     pub role: String,
     /// Whether safety words were compared (`verify-user`).
     pub verified: bool,
@@ -88,7 +88,7 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
             let (admitted_by, admitted_at) = album.admission(&member.user).unzip();
             let entry = Member {
                 user: node.name_of(&member.user),
-                user_id: member.user.hex(),
+                user_id: member.user.into(),
                 role: member.role.to_string(),
                 verified: verified.contains(&member.user),
                 online: Some(member.user) == me || node.engine.is_online(&album.id(), &member.user),

@@ -161,7 +161,7 @@ impl RoleChange {
 /// Gives a member another role; `Role::None` removes the member.
 pub(crate) async fn change_role(
     node: &Handle,
-    album_label: Option<String>,
+    album_label: Option<AlbumLabel>,
     name: String,
     role: Role,
 ) -> Result<Membership> {

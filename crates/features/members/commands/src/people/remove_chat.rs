@@ -40,7 +40,7 @@ impl OwnLines {
 
 impl OwnLines {
     /// Removes these lines from the chat of the album that `label` means.
-    pub(super) async fn remove(self, node: &Handle, label: Option<String>) -> Result<DoneMessage> {
+    pub(super) async fn remove(self, node: &Handle, label: Option<AlbumLabel>) -> Result<DoneMessage> {
         let (done, edit) = node.with(move |node| self.write_removal(node, label.as_deref())).await??;
         stored_command(edit).await?;
         reply_done(done)

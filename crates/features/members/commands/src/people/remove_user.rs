@@ -87,7 +87,7 @@ impl Command for RemoveUser {
     }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
-        let label = if self.all_albums { Some(ALL_ALBUMS.to_owned()) } else { call.album.clone() };
+        let label = if self.all_albums { Some(ALL_ALBUMS.into()) } else { call.album.clone() };
 
         let who = CutOff::Member { album: label.clone(), user: self.user.clone() };
         let request_with =

@@ -33,7 +33,7 @@ pub struct Say {
 }
 
 impl Say {
-    pub fn new(album: Option<String>, text: impl Into<String>) -> InAlbum<Self> {
+    pub fn new(album: Option<AlbumLabel>, text: impl Into<String>) -> InAlbum<Self> {
         let text = text.into();
         Self { text }.in_album(album)
     }

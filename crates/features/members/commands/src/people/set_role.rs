@@ -26,7 +26,7 @@ impl Command for SetRole {
     type Scope = OfAlbum;
     type Reply = Membership;
 
-    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+    fn given_originals(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         (self.role == GivenRole::Curator).then_some(GivenOriginals::InTrash(album))
     }
 

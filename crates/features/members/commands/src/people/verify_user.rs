@@ -52,7 +52,7 @@ impl Typed for VerifyUser {
 pub struct SafetyWords {
     pub user: String,
     /// Id of the user whom this node knows by that name, hex.
-    pub user_id: String,
+    pub user_id: Hex<UserId>,
     /// The words of these two people, the same on both sides.
     pub words: Vec<String>,
     pub verified: bool,
@@ -65,7 +65,7 @@ impl SafetyWords {
         let words = safety_words::words_of_pair(me, user);
         Self {
             user: name.to_owned(),
-            user_id: user.hex(),
+            user_id: user.into(),
             words: words.split(' ').map(str::to_owned).collect(),
             verified: node.verified_users().contains(user),
             changed: None,

@@ -75,12 +75,12 @@ pub(crate) async fn bring_place(
 pub(crate) async fn removed_before(
     node: &Handle,
     album: AlbumId,
-    former: &[String],
+    former: &[Hex<AlbumId>],
     files: &[StagedFile],
     strip_gps: bool,
 ) -> Result<Vec<PathBuf>> {
     let mut removed = BTreeSet::new();
-    for id in former.iter().filter_map(|id| AlbumId::from_hex(id)) {
+    for id in former.iter().map(|id| id.0) {
         removed.extend(node::purge::removed_files(node, id, Undos::Count).await?.iter().copied());
     }
     if removed.is_empty() {

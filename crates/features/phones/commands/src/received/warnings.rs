@@ -48,7 +48,7 @@ pub(crate) enum Intake {
 
 impl Intake {
     fn of(node: &Node, connection: &DavConnection) -> Self {
-        match connection.album.as_ref().map(|album| shared_album(node, album, &connection.maker)) {
+        match connection.album.map(|album| shared_album(node, album, connection.maker)) {
             Some(Ok(album)) if !connection.agreement.covers(connection.kind.feed(), node, album) => {
                 let seems_private = AlbumAudience::of_new_photos(node, album).is_empty();
                 if seems_private && may_be_shared_unasked(node, album) {

@@ -213,7 +213,7 @@ pub(crate) async fn close(node: &Handle, files: &LinkFiles, link: &Link, doubts:
 
     let album = link.album.clone();
     let maker = link.maker.clone();
-    let right = node.with(move |node| shared_album(node, &album, &maker).map(drop)).await?;
+    let right = node.with(move |node| shared_album(node, album, maker).map(drop)).await?;
 
     let recipient = AlbumOfLink::new(node, files, link).await?;
     let recipient = match right {

@@ -114,7 +114,7 @@ impl Command for Answers {
                     .map(|album| (album.id(), list(album, &all_sent(album), None)))
             };
             let (album, answers) = call.node.read_snapshot(read).await??;
-            let outside = super::outside_album::read(call.node, Some(album.hex())).await?;
+            let outside = super::outside_album::read(call.node, Some(album.into())).await?;
             return Ok(AnswerList { outside, ..answers });
         }
 
@@ -255,7 +255,7 @@ fn list(album: &Album, senders: &BTreeMap<String, Sent>, change: Option<AnswersC
         let named = waiting
             .iter()
             .take(NAMED_MAX)
-            .map(|view| PageImage { hash: view.image.hash.hex(), name: view.name.clone() });
+            .map(|view| PageImage { hash: view.image.hash.into(), name: view.name.clone() });
 
         AnswerSender {
             id: id.clone(),

@@ -88,13 +88,13 @@ pub(super) fn limit_problem(link: &str, ledger: &Ledger) -> Option<Failure> {
 }
 
 /// Reads both lists for this computer's links. `album` is the id of the only album that counts.
-pub(crate) async fn read(node: &Handle, album: Option<String>) -> Result<OutsideAnswers> {
+pub(crate) async fn read(node: &Handle, album: Option<AlbumLabel>) -> Result<OutsideAnswers> {
     let mut outside = OutsideAnswers::default();
 
     // A link whose files cannot be read reports that as its own problem.
     for files in LinkFiles::all(&folder_of(node).await?).await {
         let Ok(Some(link)) = files.link().await else { continue };
-        if album.as_ref().is_some_and(|album| *album != link.album) {
+        if album.as_ref().is_some_and(|album| *album != link.album.into()) {
             continue;
         }
         let Ok(Some(ledger)) = read_ledger(&files).await else { continue };

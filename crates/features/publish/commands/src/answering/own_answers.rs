@@ -47,8 +47,8 @@ impl Link {
             let guest = album.guest_behind(&entry.file(), entry.outline().at, entry.added_by());
 
             // Any member could write a note with this link's id.
-            let is_own = guest.is_some_and(|guest| sources.contains(guest.link))
-                && entry.added_by().hex() == self.maker;
+            let is_own =
+                guest.is_some_and(|guest| sources.contains(guest.link)) && entry.added_by() == self.maker.0;
             if is_own && !stacks.is_beneath(&entry.file()) {
                 views.extend(entry.view());
             }

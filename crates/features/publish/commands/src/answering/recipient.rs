@@ -86,8 +86,8 @@ impl AlbumOfLink {
         write: impl FnOnce(store::Aside, &str) -> std::io::Result<()> + Send + 'static,
     ) -> Result<()> {
         // After a quit the album may be gone.
-        let id = AlbumId::from_hex(&self.link.album);
-        let album = self.node.with(move |node| Some(node.engine.album(&id?)?.name().to_owned())).await?;
+        let id = self.link.album;
+        let album = self.node.with(move |node| Some(node.engine.album(&id)?.name().to_owned())).await?;
         let folder = format!("{}-answers", album.as_ref().unwrap_or(&self.link.id));
 
         let files = self.node.blobs.aside();
@@ -113,7 +113,7 @@ impl AlbumOfLink {
 
     async fn album_id(&self) -> Result<AlbumId> {
         let link = self.link.clone();
-        self.node.with(move |node| shared_album(node, &link.album, &link.maker).map(Album::id)).await?
+        self.node.with(move |node| shared_album(node, link.album, link.maker).map(Album::id)).await?
     }
 
     async fn import(&self, sender: Sender, paths: Vec<PathBuf>) -> Result<Vec<Result<Outcome>>> {
@@ -138,7 +138,7 @@ impl AlbumOfLink {
         };
 
         let add = AddImage { paths: paths.clone(), ..AddImage::default() };
-        let album = Some(self.album_id().await?.hex());
+        let album = Some(self.album_id().await?.into());
         let mut hashes = BTreeMap::new();
         let sent = Some(SentFolders::default());
         let adding =
@@ -202,7 +202,7 @@ impl AlbumOfLink {
         };
         let link = self.link.clone();
         let write = move |node: &mut Node| -> Result<(Outcome, Option<Durable>)> {
-            let album = shared_album(node, &link.album, &link.maker)?;
+            let album = shared_album(node, link.album, link.maker)?;
             let id = album.id();
 
             let deed = deed_of(words, sender.name, &speaker, album, file);
@@ -244,7 +244,7 @@ fn deed_of(
 }
 
 /// A file of which the report says nothing was not looked at, and is tried again.
-fn outcome_of(path: &str, report: &AddedImages, hashes: &BTreeMap<String, String>) -> Result<Outcome> {
+fn outcome_of(path: &str, report: &AddedImages, hashes: &BTreeMap<String, Hex<BlobHash>>) -> Result<Outcome> {
     if let Some(failed) = report.failed.iter().find(|failed| failed.path == path) {
         return match failed.code {
             // A visitor can send a file that always takes too long. Only with this code do the tries get rarer, and end with the

@@ -15,7 +15,7 @@ pub(crate) fn waiting_files(album: &Album) -> BTreeSet<BlobHash> {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct WaitingPhotos {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// Whether another album has the same name, so that commands need the id.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub has_namesake: bool,
@@ -27,7 +27,8 @@ impl WaitingPhotos {
     pub fn text(&self) -> String {
         let count = human::count(self.photos, "photo waits", "photos wait");
         let album = shorten(&self.album, IMAGE_NAME_COLUMNS);
-        let flag = flag_with_value("album", if self.has_namesake { &self.album_id } else { &self.album });
+        let label = if self.has_namesake { self.album_id.hex() } else { self.album.clone() };
+        let flag = flag_with_value("album", &label);
 
         format!("{count} in {album} to be approved; see the gallery, or \0/answers {flag}")
     }
@@ -60,7 +61,7 @@ pub fn count_in_all_albums(node: &Snapshot) -> Vec<WaitingPhotos> {
         let has_namesake = node.engine.albums().filter(|other| other.name() == album.name()).count() > 1;
         counts.push(WaitingPhotos {
             album: album.name().to_owned(),
-            album_id: album.id().hex(),
+            album_id: album.id().into(),
             has_namesake,
             photos: tops.len() as u64,
         });

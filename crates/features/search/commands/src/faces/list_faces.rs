@@ -95,7 +95,7 @@ pub struct FaceEntry {
     pub id: String,
     /// Of the image.
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub turn: u16,
     /// As in `name-person --box`.
     #[serde(rename = "box")]
@@ -203,7 +203,7 @@ impl Faces {
             Some(FaceEntry {
                 id: face.id(),
                 name,
-                hash: face.file.hex(),
+                hash: face.file.into(),
                 turn: album.turn(&face.file),
                 area: face.area.parts(),
             })

@@ -8,7 +8,7 @@ use commands_core::prelude::*;
 use commands_core::selection::person::person_named;
 
 /// An album's id and name.
-async fn find_album(node: &Handle, label: Option<String>) -> Result<(AlbumId, String)> {
+async fn find_album(node: &Handle, label: Option<AlbumLabel>) -> Result<(AlbumId, String)> {
     node.with(move |node| node.album(label.as_deref()).map(|album| (album.id(), album.name().to_owned())))
         .await?
 }

@@ -97,7 +97,7 @@ impl Command for NameFaces {
                 "\0/namePerson and \0/unnamePerson change what was said of an image",
             ));
         }
-        say_of_files(call.node, Some(id.hex()), &name, said).await
+        say_of_files(call.node, Some(id.into()), &name, said).await
     }
 }
 

@@ -125,7 +125,7 @@ pub struct KeptBest {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct KeptGroup {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// The other copies, and after them the files of their stacks.
     pub removed: Vec<RemovedEntry>,
     /// What it got from them.
@@ -328,10 +328,10 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
         draft.facts.extend(copy_lines(album, &kept, is_best, &going, now));
         draft.removes.extend(going.iter().map(|view| view.id));
         let removed =
-            going.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.hex() });
+            going.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.into() });
         kept_groups.push(KeptGroup {
             name: kept.name,
-            hash: kept.image.hash.hex(),
+            hash: kept.image.hash.into(),
             removed: removed.collect(),
             gained,
         });

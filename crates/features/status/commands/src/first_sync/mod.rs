@@ -29,7 +29,7 @@ const COUNTED_PER_POLL_MAX: Duration = Duration::from_millis(20);
 /// What a command needs of the first sync.
 pub struct FirstSync {
     /// What the user has typed for the command's album; `None` is the current one.
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     /// Whether the command reads no other album.
     pub is_one_album: bool,
     pub is_edit: bool,

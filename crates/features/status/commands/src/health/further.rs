@@ -13,7 +13,7 @@ pub(super) fn missing_in(
 ) -> Vec<MissingImages> {
     let mut groups: BTreeMap<Option<usize>, Vec<String>> = BTreeMap::new();
     for file in files {
-        let hash = file.hex();
+        let hash = Hex(*file);
         let position = found.iter().position(|recoverable| recoverable.files.contains(&hash));
         let name = album.images_of_blob(file).pop().map(|view| view.name).unwrap_or_default();
         groups.entry(position).or_default().push(name);

@@ -66,8 +66,7 @@ pub async fn describe(node: &Handle, reports: Vec<(Job, JobHealth)>) -> Result<V
     let describe_all = move |node: &mut Node| {
         let describe_one = |(job, health): (Job, JobHealth)| {
             let album = job.album.and_then(|id| node.engine.album(&id));
-            let mut status =
-                JobStatus::new(job, health, album.map(|album| album.name().to_owned()), clock_ms());
+            let mut status = JobStatus::new(job, health, album.map(|album| album.name().into()), clock_ms());
 
             // Neither kind of job can try again while this peer is offline.
             let needs_sync = matches!(status.kind, JobKind::Vault | JobKind::Link) && status.lost == 0;

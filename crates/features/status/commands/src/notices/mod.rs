@@ -84,7 +84,7 @@ pub struct NoticeSwitches {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct NoticeSwitch {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub on: bool,
 }
 
@@ -128,7 +128,7 @@ impl Command for Notices {
         let list = |node: &mut Node| {
             let switch = |album: &Album| NoticeSwitch {
                 album: album.name().to_owned(),
-                album_id: album.id().hex(),
+                album_id: album.id().into(),
                 on: are_on(node, album.id()),
             };
             let mut albums: Vec<_> = node.engine.albums().filter(|it| it.has_genesis()).map(switch).collect();

@@ -8,7 +8,9 @@ mod words;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
+use crate::ids::Hex;
 use crdt::fact::Role;
+use crdt::id::AlbumId;
 use crdt::id::{BlobHash, UserId};
 use crdt::{Album, ImageView};
 use serde::{Deserialize, Serialize};
@@ -29,7 +31,7 @@ pub struct ImageEntry {
     /// The name, with `~` and 6 hex digits if several images have it.
     pub name: String,
     /// BLAKE3 hash of the bytes, hex.
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// Size in bytes.
     pub size: u64,
     /// In a list of all albums: those that have it. The other keys tell of the first.
@@ -94,7 +96,7 @@ pub struct ImageEntry {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct HoldingAlbum {
     pub name: String,
-    pub id: String,
+    pub id: Hex<AlbumId>,
 }
 
 impl ImageEntry {
@@ -180,7 +182,7 @@ impl Snapshot {
         let lost = copies == 0 && self.whole_home().is_some() && holdings.losses.is_lost(&view);
         ImageEntry {
             name: view.name,
-            hash: image.hash.hex(),
+            hash: image.hash.into(),
             size: image.size,
             albums: Vec::new(),
             // A film whose size could not be read has zeros.

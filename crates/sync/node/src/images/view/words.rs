@@ -33,9 +33,8 @@ pub fn comment_entries(node: &Snapshot, album: &Album, file: &BlobHash) -> Vec<C
 pub fn describe(node: &Snapshot, album: &Album, entry: &mut ImageEntry) {
     entry.caption.get_or_insert_default();
     entry.tags.get_or_insert_default();
-    let file = BlobHash::from_hex(&entry.hash);
-    entry.people = file.map(|file| PhotoPeople::of(node, album).names_in(&file)).unwrap_or_default();
-    entry.comments = file.map(|file| comment_entries(node, album, &file));
+    entry.people = PhotoPeople::of(node, album).names_in(&entry.hash);
+    entry.comments = Some(comment_entries(node, album, &entry.hash));
 }
 
 /// Reads a key that is there, so that `null` differs from its absence.

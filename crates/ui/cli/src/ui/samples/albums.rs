@@ -7,7 +7,7 @@ pub(super) fn about() -> AboutAlbum {
     AboutAlbum {
         description: Some(format!("Two weeks in July\n{HOSTILE_TEXT}")),
         cover: Some(HOSTILE_TEXT.into()),
-        cover_hash: Some(OTHER_HASH.into()),
+        cover_hash: Some(OTHER_HASH.parse().unwrap()),
         deleted: true,
     }
 }
@@ -18,7 +18,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         let (id, was) = (Some(OTHER_HASH.into()), "trip".into());
         Reply::new(ChangedAlbum {
             album: album(),
-            album_id: album_id(),
+            album_id: album_id().parse().unwrap(),
             id,
             changed,
             was,
@@ -30,7 +30,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let question = QuitQuestion {
         only_in_vaults: vec![HOSTILE_TEXT.into()],
         album: album(),
-        album_id: album_id(),
+        album_id: album_id().parse().unwrap(),
         here: true,
         deleted: true,
         bytes: 4_100_000,
@@ -42,7 +42,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let quit = QuitReport {
         only_in_vaults: Vec::new(),
         album: album(),
-        album_id: album_id(),
+        album_id: album_id().parse().unwrap(),
         bytes: 4_100_000,
         last_copies: names(),
         set_aside: vec![node::albums::SetAside { name: HOSTILE_TEXT.into(), path: HOSTILE_TEXT.into() }],
@@ -51,14 +51,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         still_member: false,
     };
     let copied = |moved| {
-        let image = |name: &str| vec![RemovedEntry { name: name.into(), hash: HASH.into() }];
+        let image = |name: &str| vec![RemovedEntry { name: name.into(), hash: HASH.parse().unwrap() }];
         Reply::new(CopiedImages {
             seen_by: Vec::new(),
             private_comments_left: None,
             stripped: Vec::new(),
             album: "trip".into(),
             to: album(),
-            to_id: album_id(),
+            to_id: album_id().parse().unwrap(),
             moved,
             id: Some(OTHER_HASH.into()),
             copied: image("sunset.jpg"),

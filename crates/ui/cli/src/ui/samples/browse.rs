@@ -9,11 +9,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let card = AlbumCard {
         links: Vec::new(),
         audience: commands_core::entrances::AlbumAudience::default(),
-        id: HASH.into(),
+        id: HASH.parse().unwrap(),
         name: evil(),
         owner: "alice".into(),
         description: None,
-        cover: Some(AlbumCover { hash: HASH.into(), turn: 90 }),
+        cover: Some(AlbumCover { hash: HASH.parse().unwrap(), turn: 90 }),
         count: 3,
         first: Some("2019-03-02".into()),
         last: Some("2024-07-14".into()),
@@ -32,7 +32,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let months = vec![MonthCount { month: "2024-07".into(), count: 3 }];
     let counts = MonthCounts { total: 3, months, mark: "12".into(), new_count: 1, on_this_day: 0 };
     let tile = Tile {
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         name: evil(),
         kind: TileKind::Film,
         duration_ms: Some(4_000),
@@ -40,14 +40,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let sheet = SheetPage {
         album: "trip".into(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().unwrap(),
         user: alice(),
         total: 0,
         offset: 0,
         images: Vec::new(),
     };
     let unread = AlbumUnread {
-        id: HASH.into(),
+        id: HASH.parse().unwrap(),
         seen: 7,
         mark: 12,
         messages: 2,
@@ -56,9 +56,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         newest_comments: Vec::new(),
     };
     let photo = TrashedPhoto {
-        album_ids: vec![HASH.into()],
+        album_ids: vec![HASH.parse().unwrap()],
         removals: vec![HASH.into()],
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         name: "sea.sepia.jpg".into(),
         is_edit: true,
         edit_of: Some("sea.jpg".into()),
@@ -81,7 +81,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         first_name: "sea.jpg".into(),
         undo_in: Some("trip".into()),
         albums: vec![ChangedInAlbum {
-            id: HASH.into(),
+            id: HASH.parse().unwrap(),
             name: "trip".into(),
             photos: 2,
             ..ChangedInAlbum::default()

@@ -106,7 +106,7 @@ fn invites() -> InviteList {
         number,
         code: matches!(state, "open" | "taken").then(|| format!("{number}-carpet-monkey-lamp")),
         album: "trip".into(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().ok(),
         role: "contributor".into(),
         state: state.into(),
         expires: "2026-11-22T08:30:00.250Z".into(),
@@ -141,7 +141,7 @@ fn begun() -> Session {
     Session {
         needs_change_password: false,
         user: "bob".into(),
-        user_id: HASH.into(),
+        user_id: HASH.parse().unwrap(),
         device: OTHER_HASH.into(),
         central: "127.0.0.1:7400".into(),
         registered: true,
@@ -153,7 +153,7 @@ fn joined(role: &str, registered: bool) -> JoinedAlbum {
     let session = Session { recovery_words: None, ..begun() };
     JoinedAlbum {
         album: "trip".into(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().unwrap(),
         owner: "alice".into(),
         by: "carol".into(),
         role: role.into(),

@@ -9,7 +9,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let session = |registered: bool| {
         Reply::new(Session {
             user: "alice".into(),
-            user_id: HASH.into(),
+            user_id: HASH.parse().unwrap(),
             device: OTHER_HASH.into(),
             central: "127.0.0.1:7400".into(),
             registered,
@@ -21,7 +21,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         Reply::new(RecoveredAccount {
             vault: None,
             user: "alice".into(),
-            user_id: HASH.into(),
+            user_id: HASH.parse().unwrap(),
             device: OTHER_HASH.into(),
             label: "desk".into(),
             central: "127.0.0.1:7400".into(),

@@ -4,14 +4,18 @@ use super::types::*;
 use super::{HASH, HOSTILE_TEXT};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
-    let file =
-        StoredFile { name: HOSTILE_TEXT.into(), hash: HASH.into(), size: 980, ..StoredFile::default() };
+    let file = StoredFile {
+        name: HOSTILE_TEXT.into(),
+        hash: HASH.parse().unwrap(),
+        size: 980,
+        ..StoredFile::default()
+    };
     let range = CheckedRange { path: "blob".into(), len: 980, checksum: HASH.into() };
     let added = AddedUploads {
         words_left_out: Vec::new(),
         added: 1,
         command: None,
-        hashes: [("a.jpg".into(), HASH.into())].into(),
+        hashes: [("a.jpg".into(), HASH.parse().unwrap())].into(),
         already: Vec::new(),
         failed: Vec::new(),
     };

@@ -74,10 +74,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         in_album: 2,
         undecided: Vec::new(),
     };
-    let removed = vec![RemovedEntry { name: evil(), hash: OTHER_HASH.into() }];
+    let removed = vec![RemovedEntry { name: evil(), hash: OTHER_HASH.parse().unwrap() }];
     let group = KeptGroup {
         name: "rex.jpg".into(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         removed,
         gained: vec![Gain::Stars, Gain::Tags],
     };
@@ -106,8 +106,13 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ..IndexReport::default()
     };
     let counts = FaceCounts { faces: 2_310, indexed: 1_201, crowds: 1, failed: 1, of: 1_204 };
-    let face =
-        FaceEntry { id: "9f86d08188-6060".into(), name: evil(), hash: HASH.into(), turn: 0, area: [0.25; 4] };
+    let face = FaceEntry {
+        id: "9f86d08188-6060".into(),
+        name: evil(),
+        hash: HASH.parse().unwrap(),
+        turn: 0,
+        area: [0.25; 4],
+    };
     let unnamed = FaceGroup { group: Some(12), images: 41, faces: vec![face], ..FaceGroup::default() };
     let suggestions = vec![FaceGroup { group: None, person: Some(evil()), ..unnamed.clone() }];
     let state = FaceConsent::On;

@@ -8,7 +8,7 @@ use status_commands::meanings::{NamedKind, WordMeaning, WordMeanings};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let verdicts = FileVerdicts { verdicts: vec![FileVerdict::Settled, FileVerdict::New] };
-    let watched = WatchedAlbum { album_id: HASH.into(), album: "trip".into() };
+    let watched = WatchedAlbum { album_id: HASH.parse().unwrap(), album: "trip".into() };
     let meanings = WordMeanings {
         looked_in: Some("trip".into()),
         meanings: vec![WordMeaning::new("beach", NamedKind::Tag)],

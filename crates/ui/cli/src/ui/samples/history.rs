@@ -9,7 +9,7 @@ const ACTOR: &str = "q83vEjRWeJCrze8SNFZ4kA";
 fn named(name: &str) -> NamedImage {
     NamedImage {
         name: name.into(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         dot: (ACTOR.into(), 2),
         version_of: None,
         recipe: None,
@@ -23,7 +23,7 @@ fn names(first: &[&str], count: u64) -> ImageNames {
 
 fn version() -> ImageNames {
     let made = NamedImage {
-        version_of: Some(OTHER_HASH.into()),
+        version_of: Some(OTHER_HASH.parse().unwrap()),
         recipe: Some(HOSTILE_TEXT.into()),
         ..named("dusk.jpg")
     };
@@ -47,7 +47,7 @@ fn entry(user: &str, did: Vec<Effect>) -> LogEntry {
 }
 
 fn rated(stars: Option<u8>, before: Option<u8>) -> Effect {
-    Effect::Rated { name: "sunset.jpg".into(), hash: HASH.into(), stars, before, count: None }
+    Effect::Rated { name: "sunset.jpg".into(), hash: HASH.parse().unwrap(), stars, before, count: None }
 }
 
 pub(super) fn log() -> History {
@@ -122,7 +122,7 @@ fn why(here: bool, events: Vec<StoryEvent>) -> Story {
     Story {
         album: "trip".into(),
         name: "sunset.jpg".into(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         here,
         purged_by: None,
         events,
@@ -186,7 +186,8 @@ fn story() -> Story {
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let album = || "trip".to_owned();
     // An image that the undo did not change. The reasons are those of `LeftEntry::why`.
-    let left = |name: &str, why: &str| LeftEntry { name: name.into(), hash: HASH.into(), why: why.into() };
+    let left =
+        |name: &str, why: &str| LeftEntry { name: name.into(), hash: HASH.parse().unwrap(), why: why.into() };
     let undone = |undone: LogEntry, did, left| {
         Reply::new(UndoReport {
             album: album(),
@@ -206,7 +207,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     // optional fields there are, so that each is missing once.
     let gone = |name: &str, local: bool| TrashEntry {
         name: name.into(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         size: 1_250_000,
         author: name.into(),
         added: AT.into(),
@@ -258,7 +259,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         (
             "last change",
             Reply::new(UndoTarget {
-                album_id: OTHER_HASH.into(),
+                album_id: OTHER_HASH.parse().unwrap(),
                 label: "trip".into(),
                 command: Some(HASH.into()),
             }),

@@ -18,7 +18,7 @@ pub(super) fn or_set() -> OrSet {
     let element = |at, value: serde_json::Value| Element {
         dot: at,
         kind: value["kind"].as_str().unwrap_or_default().to_owned(),
-        hash: (value["kind"] == "image").then(|| HASH.into()),
+        hash: (value["kind"] == "image").then(|| HASH.parse().unwrap()),
         value,
     };
     let image = |name: &str| serde_json::json!({"kind": "image", "name": name, "hash": FILE, "size": 736_000, "width": 768, "height": 512});
@@ -52,7 +52,7 @@ pub(super) fn or_set() -> OrSet {
         removed: vec![Tombstone {
             dot: dot(ALICE, 4),
             kind: "image".into(),
-            hash: Some(HASH.into()),
+            hash: Some(HASH.parse().unwrap()),
             value: image("kodim02.png"),
             by: vec![dot(ALICE, 7), dot(BOB, 1)],
         }],

@@ -20,7 +20,7 @@ fn image(name: &str, local: bool, holders: Vec<Holder>) -> ImageHolders {
     ImageHolders {
         vaults: Vec::new(),
         name: name.into(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         size: 3_200_000,
         copies,
         computers: Some(copies),

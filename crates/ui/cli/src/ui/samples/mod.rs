@@ -68,7 +68,7 @@ pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
     ImageEntry {
         albums: Vec::new(),
         name: name.into(),
-        hash: hash.into(),
+        hash: hash.parse().unwrap(),
         size: 1_250_000,
         width: Some(4000),
         height: Some(3000),
@@ -148,7 +148,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let entered = |created| {
         Reply::new(EnteredAlbum {
             album: album(),
-            album_id: HASH.into(),
+            album_id: HASH.parse().unwrap(),
             owner: "alice".into(),
             role: if created { "owner" } else { "contributor" }.into(),
             members: 3,
@@ -180,13 +180,13 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             already: vec![KnownImage {
                 path: format!("/home/{HOSTILE_TEXT}/a.jpg"),
                 name: "sunset.jpg".into(),
-                hash: HASH.into(),
+                hash: HASH.parse().unwrap(),
             }],
             removed: vec![
                 RemovedFile {
                     path: format!("/home/{HOSTILE_TEXT}/e.jpg"),
                     name: HOSTILE_TEXT.into(),
-                    hash: HASH.into(),
+                    hash: HASH.parse().unwrap(),
                     removed_by: HOSTILE_TEXT.into(),
                     may_restore: failed == 0,
                 };
@@ -223,7 +223,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         albums: vec![
             AlbumEntry {
                 name: album(),
-                album_id: HASH.into(),
+                album_id: HASH.parse().unwrap(),
                 owner: "alice".into(),
                 role: "owner".into(),
                 here: true,
@@ -235,7 +235,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             },
             AlbumEntry {
                 name: HOSTILE_TEXT.into(),
-                album_id: OTHER_HASH.into(),
+                album_id: OTHER_HASH.parse().unwrap(),
                 owner: HOSTILE_TEXT.into(),
                 role: "contributor".into(),
                 here: false,
@@ -325,7 +325,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 KnownVersion {
                     source: "a.jpg".into(),
                     name: format!("a{HOSTILE_TEXT}.jpg"),
-                    hash: HASH.into(),
+                    hash: HASH.parse().unwrap(),
                 };
                 failed
             ],
@@ -339,7 +339,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let rating = |mine| Rating { mean: Some(4.5), count: 2, mine };
     let rated_many = |stars| {
-        let image = |name| RatedEntry { name, hash: HASH.into(), rating: rating(stars) };
+        let image = |name| RatedEntry { name, hash: HASH.parse().unwrap(), rating: rating(stars) };
         Reply::new(RatedImages {
             album: album(),
             stars,
@@ -363,7 +363,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             "metadata",
             Reply::new(Metadata {
                 album: evil(),
-                album_id: HASH.into(),
+                album_id: HASH.parse().unwrap(),
                 owner: "alice".into(),
                 about: albums::about(),
                 members: vec![member("alice", "owner", true), member(HOSTILE_TEXT, "contributor", false)],
@@ -385,7 +385,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             Reply::new(RemovedImage {
                 album: album(),
                 name: evil(),
-                hash: HASH.into(),
+                hash: HASH.parse().unwrap(),
                 with: vec![],
                 left: vec![],
             }),
@@ -394,7 +394,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             "removed many",
             Reply::new(RemovedImages {
                 album: album(),
-                removed: [evil(), "b.jpg".into()].map(|name| RemovedEntry { name, hash: HASH.into() }).into(),
+                removed: [evil(), "b.jpg".into()]
+                    .map(|name| RemovedEntry { name, hash: HASH.parse().unwrap() })
+                    .into(),
                 left: vec![],
                 command: None,
             }),
@@ -577,7 +579,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             "checked, damaged",
             Reply::new(CheckedHome::from(HomeReport {
                 bad_images: vec!["5a".repeat(32)],
-                unreadable: vec![UnreadableFile { hash: "6b".repeat(32), why: "Input/output error".into() }],
+                unreadable: vec![UnreadableFile {
+                    hash: "6b".repeat(32).parse().unwrap(),
+                    why: "Input/output error".into(),
+                }],
                 strays: vec![format!("/home/alice/blobs/{}", evil())],
                 bad_ops: 2,
                 bad_settings: vec![format!("devices/{}", evil())],
@@ -652,7 +657,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 album: album(),
                 files: vec![OriginalFile {
                     name: evil(),
-                    hash: HASH.into(),
+                    hash: HASH.parse().unwrap(),
                     size: 980,
                     time: "2026-11-20T18:12:44".into(),
                 }],
@@ -666,7 +671,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                     album: album(),
                     files: vec![OriginalFile {
                         name: evil(),
-                        hash: HASH.into(),
+                        hash: HASH.parse().unwrap(),
                         size: 980,
                         time: "2026-11-20T18:12:44".into(),
                     }],
@@ -782,7 +787,7 @@ fn verified(verified: Option<bool>, differs: Option<Difference>, why: Option<Str
     Reply::new(VersionVerdict {
         album: "trip".into(),
         name: HOSTILE_TEXT.into(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         source: verified.map(|_| "sunset.jpg".into()),
         version_of: OTHER_HASH.into(),
         recipe: "sepia".into(),

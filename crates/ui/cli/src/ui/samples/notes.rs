@@ -11,7 +11,8 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         |user: &str, text: &str| CommentEntry { user: user.into(), at: at.into(), text: text.into() };
     let comments = vec![comment("bob", "Who took this?\nNot me."), comment(HOSTILE_TEXT, HOSTILE_TEXT)];
     let noted = |field, key: &str, value: &str| {
-        let note = |name| NamedNote { name, hash: HASH.into(), key: key.into(), value: Some(value.into()) };
+        let note =
+            |name| NamedNote { name, hash: HASH.parse().ok(), key: key.into(), value: Some(value.into()) };
         let changed = vec![note("sunset.jpg".into()), note(evil())];
         Reply::new(NotedImages {
             album: evil(),
@@ -76,13 +77,13 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let list = CommentList {
         album: "trip".into(),
         name: evil(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         comments,
         removed: None,
         id: None,
     };
     let area = crdt::note::people::Area::new([0.4, 0.2, 0.1, 0.15]);
-    let face = Portrait { hash: HASH.into(), name: "sunset.jpg".into(), turn: 0, area };
+    let face = Portrait { hash: HASH.parse().unwrap(), name: "sunset.jpg".into(), turn: 0, area };
     let people = vec![
         PersonEntry {
             name: "Grandma".into(),

@@ -25,7 +25,7 @@ fn membership(user: &str, was: &str, role: &str, announced: bool) -> Reply {
 fn member(user: &str, role: &str, by: Option<&str>, images: u64) -> Member {
     Member {
         user: user.into(),
-        user_id: HASH.into(),
+        user_id: HASH.parse().unwrap(),
         role: role.into(),
         verified: false,
         online: true,
@@ -41,7 +41,7 @@ fn held(user: &str, state: &str, accept: Option<&str>) -> HeldEntry {
     HeldEntry {
         id: HASH.into(),
         user: user.into(),
-        user_id: user.into(),
+        user_id: user.parse().unwrap(),
         device: OTHER_HASH.into(),
         at: accept.map(|_| "2026-11-21T08:30:00Z".into()),
         why: format!("alice removed {user} without having seen it"),
@@ -61,7 +61,7 @@ fn held(user: &str, state: &str, accept: Option<&str>) -> HeldEntry {
 fn safety_words(user: &str, verified: bool, new_owner: Option<&str>) -> Reply {
     Reply::new(SafetyWords {
         user: user.into(),
-        user_id: HASH.into(),
+        user_id: HASH.parse().unwrap(),
         words: node::account::safety_words::words_of_pair(
             &crdt::id::UserId([1; 32]),
             &crdt::id::UserId([2; 32]),

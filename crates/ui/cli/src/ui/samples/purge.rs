@@ -9,7 +9,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let album = || "trip".to_owned();
     let image = |name: &str, is_version| PurgedImage {
         name: name.into(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         size: 1_250_000,
         is_version,
         in_album: is_version,
@@ -38,7 +38,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         user: "alice".into(),
         at: AT.into(),
         expired: true,
-        images: vec![RemovedEntry { name: HOSTILE_TEXT.into(), hash: HASH.into() }],
+        images: vec![RemovedEntry { name: HOSTILE_TEXT.into(), hash: HASH.parse().unwrap() }],
         seconds_left: delay - 5,
         devices: devices(),
     };

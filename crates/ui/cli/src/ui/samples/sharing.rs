@@ -28,7 +28,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         id: "3f2a9c1b".into(),
         url: "https://192.168.1.20:24002/guest/9f86d081884c7d659a2feaa0c55ad015/".into(),
         album: "trip".into(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().unwrap(),
         label: Some(HOSTILE_TEXT.into()),
         may_add: true,
         bytes_left: Some(2_000_000_000),
@@ -48,7 +48,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         url: "http://192.168.1.20:24004".into(),
         machine: "192.168.1.31".into(),
         album: "trip".into(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().unwrap(),
         label: Some(HOSTILE_TEXT.into()),
         served: true,
         made: AT.into(),
@@ -74,7 +74,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         kind: commands_core::entrances::ConnectionKind::Phone,
         label: Some(HOSTILE_TEXT.into()),
         album: Some("camera".into()),
-        album_id: Some(HASH.into()),
+        album_id: Some(HASH.parse().unwrap()),
         members: 1,
         audience: Some(AlbumAudience::default()),
         further: Default::default(),
@@ -109,15 +109,20 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         is_renewed: false,
         strips_places: false,
     };
-    let entry =
-        FolderEntry { name: HOSTILE_TEXT.into(), size: 7, seconds: 0, hash: Some(HASH.into()), sides: None };
+    let entry = FolderEntry {
+        name: HOSTILE_TEXT.into(),
+        size: 7,
+        seconds: 0,
+        hash: Some(HASH.parse().unwrap()),
+        sides: None,
+    };
     let problem = Failure::new(Code::Unreachable, "it answers with 403", "the bucket is not public");
     let left_out = vec![LeftOut { name: HOSTILE_TEXT.into(), why: "it is cut short".into() }];
     let published = PublishedLink {
         id: link.id.clone(),
         url: "https://example.org/5d41402abc4b2a76/index.html#9f86d081884c7d659a2feaa0c55ad015".into(),
         album: "trip".into(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().unwrap(),
         label: link.label.clone(),
         place: "s3://family/web".into(),
         has_password: true,
@@ -136,7 +141,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let elsewhere = vec![Publication {
         id: "2c26b46b".into(),
         album: "trip".into(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().unwrap(),
         by: "bob".into(),
         host: HOSTILE_TEXT.into(),
         made: AT.into(),
@@ -159,7 +164,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         }],
         withheld: vec![WithheldPhoto {
             name: HOSTILE_TEXT.into(),
-            hash: HASH.into(),
+            hash: HASH.parse().unwrap(),
             why: Withheld::EditRemoved,
         }],
         ..VisitorView::default()
@@ -170,7 +175,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         link: "2c26b46b".into(),
         images: 3,
         waiting: 1,
-        waiting_images: vec![PageImage { hash: HASH.into(), name: HOSTILE_TEXT.into() }],
+        waiting_images: vec![PageImage { hash: HASH.parse().unwrap(), name: HOSTILE_TEXT.into() }],
         comments: 2,
     };
     let lines = vec![GuestLine { name: "Anna".into(), text: None, at: 1, mine: true }];
@@ -216,7 +221,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         (
             "notices",
             Reply::new(NoticeSwitches {
-                albums: vec![NoticeSwitch { album: "trip".into(), album_id: HASH.into(), on: true }],
+                albums: vec![NoticeSwitch {
+                    album: "trip".into(),
+                    album_id: HASH.parse().unwrap(),
+                    on: true,
+                }],
             }),
         ),
         ("connected", Reply::new(connected)),
@@ -238,7 +247,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 have_places: vec![true],
             }),
         ),
-        ("album folder", Reply::new(FolderEntries { album_id: HASH.into(), entries: vec![entry] })),
+        ("album folder", Reply::new(FolderEntries { album_id: HASH.parse().unwrap(), entries: vec![entry] })),
     ]
 }
 
@@ -256,7 +265,7 @@ fn still_on_links() -> Reply {
     let removed = RemovedImage {
         album: "trip".into(),
         name: "sunset.jpg".into(),
-        hash: HASH.into(),
+        hash: HASH.parse().unwrap(),
         with: Vec::new(),
         left: Vec::new(),
     };

@@ -65,7 +65,7 @@ fn voting() -> StageState {
     StageState {
         album: "trip".into(),
         image: Some("sunset.jpg".into()),
-        hash: Some(OTHER_HASH.into()),
+        hash: Some(OTHER_HASH.parse().unwrap()),
         is_turned: false,
         term: 2,
         coordinator: Some(Coordinator { user: "carol".into(), device: HASH.into() }),

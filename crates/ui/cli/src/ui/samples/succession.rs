@@ -15,9 +15,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let continued = ContinuedAlbum {
         album: hostile(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().unwrap(),
         owner: "bob".into(),
-        former_id: OTHER_HASH.into(),
+        former_id: OTHER_HASH.parse().unwrap(),
         former_owner: hostile(),
         created: true,
         images: 3,
@@ -28,7 +28,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let albums = vec![FollowedAlbum {
         album: hostile(),
-        album_id: HASH.into(),
+        album_id: HASH.parse().unwrap(),
         owner: "bob".into(),
         former_owner: "alice".into(),
         role: "contributor".into(),
@@ -39,9 +39,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let note = SuccessionNote {
         kind: SuccessionKind::Offered,
         album: hostile(),
-        album_id: OTHER_HASH.into(),
+        album_id: OTHER_HASH.parse().unwrap(),
         user: "bob".into(),
-        next_id: Some(HASH.into()),
+        next_id: Some(HASH.parse().unwrap()),
         followers: 4,
         members: 5,
         text: format!("bob continued {HOSTILE_TEXT}; 4 of 5 members went along"),

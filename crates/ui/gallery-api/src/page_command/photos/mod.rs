@@ -60,7 +60,7 @@ impl Part {
         if let Work::Change(change) = &self.work
             && let Some(wish) = change.filter_wish.clone()
         {
-            return by_editor(node, Some(self.album.hex()), wish).await;
+            return by_editor(node, Some(self.album.into()), wish).await;
         }
         let Some(request) = self.request().cloned() else { return Ok(Vec::new()) };
         node.read_snapshot(move |node| uncovered_by_request(&request, node)).await
@@ -130,7 +130,7 @@ impl PhotoChange {
             return Ok(Reply::new(report));
         };
         if let Some((album, command)) = prepared.first().zip(report.commands.pop()) {
-            runner.carry_out(Undo { command: Some(command) }.in_album(Some(album.hex())).into()).await?;
+            runner.carry_out(Undo { command: Some(command) }.in_album(Some((*album).into())).into()).await?;
         }
         Err(failure)
     }

@@ -167,10 +167,9 @@ impl Wish<'_> {
             parts.push(Part { purpose: Purpose::Refusal, ..self.part(album, Some(views))? });
         }
 
-        let is_gone = |image: &&PageImage| match BlobHash::from_hex(&image.hash) {
-            Some(file) if self.reach == Reach::Trash => !found.contains(&file),
-            Some(file) => Photo::among(&self.list, file).holders().next().is_none(),
-            None => true,
+        let is_gone = |image: &&PageImage| match self.reach {
+            Reach::Trash => !found.contains(&image.hash),
+            _ => Photo::among(&self.list, image.hash.0).holders().next().is_none(),
         };
         let place = if self.reach == Reach::Trash { "trash" } else { "album" };
         let gone: Vec<&PageImage> = chosen.iter().filter(is_gone).collect();
@@ -204,8 +203,8 @@ impl Wish<'_> {
         let is_listed = self.list.iter().any(|listed| listed.id() == album.id());
         if self.reach == Reach::Trash {
             let mut gone = if is_listed { album.gone() } else { Vec::new() };
-            let hashes: BTreeSet<&String> = chosen.iter().map(|image| &image.hash).collect();
-            gone.retain(|view| hashes.contains(&view.image.hash.hex()));
+            let hashes: BTreeSet<BlobHash> = chosen.iter().map(|image| image.hash.0).collect();
+            gone.retain(|view| hashes.contains(&view.image.hash));
 
             let ids = removal_ids(self.node, album, &gone);
             gone.retain(|view| {
@@ -235,8 +234,7 @@ impl Wish<'_> {
         if self.reach == Reach::Own {
             return entries_with_hashes(chosen.to_vec(), entries_of).0;
         }
-        let files: BTreeSet<BlobHash> =
-            chosen.iter().filter_map(|image| BlobHash::from_hex(&image.hash)).collect();
+        let files: BTreeSet<BlobHash> = chosen.iter().map(|image| image.hash.0).collect();
         let entries_max = if self.command == "remove" { usize::MAX } else { 1 };
         files.iter().flat_map(|file| entries_of(file).into_iter().take(entries_max)).collect()
     }
@@ -350,7 +348,7 @@ impl Wish<'_> {
         images: Option<Vec<PageImage>>,
     ) -> Result<Work> {
         let rule = rule_for(self.node, command).ok_or_else(|| refusal(format!("{command} is no command")))?;
-        let mut input = page_input(self.node, Some(album.id().hex()), fields, images);
+        let mut input = page_input(self.node, Some(album.id().into()), fields, images);
 
         let work = rule.read_work(&mut input)?;
         input.finish().map(|()| work)
@@ -358,5 +356,5 @@ impl Wish<'_> {
 }
 
 pub(super) fn page_image(view: &ImageView) -> PageImage {
-    PageImage { hash: view.image.hash.hex(), name: view.name.clone() }
+    PageImage { hash: view.image.hash.into(), name: view.name.clone() }
 }

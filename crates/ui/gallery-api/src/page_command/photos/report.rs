@@ -33,14 +33,14 @@ pub struct ChangedPhotos {
     pub undo_in: Option<String>,
     /// The hashes of the photos that are counted, each with its albums.
     #[serde(skip)]
-    pub counted: BTreeMap<String, BTreeSet<AlbumId>>,
+    pub counted: BTreeMap<Hex<BlobHash>, BTreeSet<AlbumId>>,
     #[serde(skip)]
     pub last_files: BTreeSet<BlobHash>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct ChangedInAlbum {
-    pub id: String,
+    pub id: Hex<AlbumId>,
     pub name: String,
     /// How many photos were changed in it.
     pub photos: u64,
@@ -65,21 +65,20 @@ pub struct FailedPhoto {
 
 impl ChangedInAlbum {
     pub(super) fn new(album: &Album, is_read_only: bool) -> Self {
-        Self { id: album.id().hex(), name: album.name().to_owned(), is_read_only, ..Self::default() }
+        Self { id: album.id().into(), name: album.name().to_owned(), is_read_only, ..Self::default() }
     }
 }
 
 impl ChangedPhotos {
     fn in_album(&mut self, album: AlbumId) -> Option<&mut ChangedInAlbum> {
-        let id = album.hex();
-        self.albums.iter_mut().find(|listed| listed.id == id)
+        self.albums.iter_mut().find(|listed| listed.id.0 == album)
     }
 
     /// Counts photos, each given by its hash and its name, as changed in an album.
     pub(super) fn count<'a>(
         &mut self,
         album: AlbumId,
-        photos: impl IntoIterator<Item = (&'a String, &'a String)>,
+        photos: impl IntoIterator<Item = (&'a Hex<BlobHash>, &'a String)>,
     ) {
         let mut new_count = 0;
         for (hash, name) in photos {
@@ -97,7 +96,7 @@ impl ChangedPhotos {
     /// Takes in what an album has replied to the command about these photos.
     pub(super) fn add(&mut self, album: AlbumId, photos: &[PageImage], reply: Reply) {
         let mut command = reply.as_show().undo_id().map(str::to_owned);
-        let among = |changed: BTreeSet<&String>| -> Vec<(&String, &String)> {
+        let among = |changed: BTreeSet<&Hex<BlobHash>>| -> Vec<(&Hex<BlobHash>, &String)> {
             photos
                 .iter()
                 .filter(|photo| changed.contains(&photo.hash))
@@ -121,7 +120,7 @@ impl ChangedPhotos {
                 });
             }
         } else if let Some(noted) = reply.get::<NotedImages>() {
-            self.count(album, among(noted.changed.iter().map(|note| &note.hash).collect()));
+            self.count(album, among(noted.changed.iter().filter_map(|note| note.hash.as_ref()).collect()));
         } else if let Some(copied) = reply.get::<CopiedImages>() {
             let arrived = copied.copied.iter().chain(copied.already.iter().filter(|_| copied.moved));
             self.count(album, among(arrived.map(|image| &image.hash).collect()));

@@ -64,7 +64,7 @@ impl InAllAlbums {
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<Reply> {
-        let (album, typed) = (Some(ALL_ALBUMS.to_owned()), self.clone());
+        let (album, typed) = (Some(ALL_ALBUMS.into()), self.clone());
         let meant = Meant::by(node, album.clone()).await?;
         let (photos, fields) = meant.read(node, move |shelf| typed.into_page_fields(shelf)).await?;
 
@@ -121,13 +121,13 @@ fn find_photos(shelf: &Shelf<'_>, which: &ImageChoice) -> Result<Vec<Shelved>> {
 /// Finds photos among those that the Trash lists. Also returns the field `removals`, which has the last removal of each.
 fn find_removed_photos(shelf: &Shelf<'_>, which: &ImageChoice) -> Result<(Vec<Shelved>, Value)> {
     let listed = WholeTrash { limit: usize::MAX, ..WholeTrash::default() }.read(shelf.node).photos;
-    let removals: BTreeMap<&String, &[String]> =
+    let removals: BTreeMap<&Hex<BlobHash>, &[String]> =
         listed.iter().map(|photo| (&photo.hash, &photo.removals[..1])).collect();
 
     let mut trashes = BTreeMap::new();
     for album in &shelf.albums {
         let mut gone = album.gone();
-        gone.retain(|view| removals.contains_key(&view.image.hash.hex()));
+        gone.retain(|view| removals.contains_key(&Hex(view.image.hash)));
         trashes.insert(album.id(), gone);
     }
 

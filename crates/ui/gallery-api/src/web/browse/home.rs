@@ -29,7 +29,7 @@ pub struct AlbumCards {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AlbumCard {
-    pub id: String,
+    pub id: Hex<AlbumId>,
     pub name: String,
     pub owner: String,
     pub description: Option<String>,
@@ -53,7 +53,7 @@ pub struct AlbumCard {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AlbumCover {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub turn: u16,
 }
 
@@ -78,7 +78,7 @@ pub struct MemberMachine {
 /// An album that the user was let into, and that has not come to this machine yet.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct InvitedAlbum {
-    pub id: String,
+    pub id: Hex<AlbumId>,
     pub name: String,
     pub owner: String,
 }
@@ -99,7 +99,7 @@ impl Command for HomeAlbums {
                 known_albums(node).into_iter().partition(|it| it.here);
 
             // An offer has a note of its own on the page, whose button asks before it follows.
-            let offered: Vec<String> = open_offers(node).iter().map(|(_, offer)| offer.next.hex()).collect();
+            let offered: Vec<AlbumId> = open_offers(node).iter().map(|(_, offer)| offer.next).collect();
             elsewhere.retain(|entry| !offered.contains(&entry.album_id));
 
             let invited = |it: AlbumEntry| InvitedAlbum { id: it.album_id, name: it.name, owner: it.owner };
@@ -116,7 +116,7 @@ impl Command for HomeAlbums {
 }
 
 fn card(node: &Snapshot, entry: AlbumEntry) -> Option<AlbumCard> {
-    let album = node.engine.album(&AlbumId::from_hex(&entry.album_id)?)?;
+    let album = node.engine.album(&entry.album_id.0)?;
     let timeline = timeline::current(node, album);
     let tops = timeline.tops();
     let dated = &tops[..tops.partition_point(|top| top.day > 0)];
@@ -127,7 +127,7 @@ fn card(node: &Snapshot, entry: AlbumEntry) -> Option<AlbumCard> {
         name: entry.name,
         owner: entry.owner,
         description: entry.about.description,
-        cover: cover.map(|file| AlbumCover { hash: file.hex(), turn: album.turn(&file) }),
+        cover: cover.map(|file| AlbumCover { hash: file.into(), turn: album.turn(&file) }),
         count: tops.len() as u64,
         first: dated.last().and_then(|top| day_text(top.day)),
         last: dated.first().and_then(|top| day_text(top.day)),

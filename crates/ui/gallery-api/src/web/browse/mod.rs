@@ -212,7 +212,7 @@ fn name_pattern(text: &str) -> Result<Pattern> {
 /// Asks how many tiles each month of the timeline has.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Months {
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     pub view: TimelineView,
 }
 

@@ -24,7 +24,7 @@ const FILM_READING_TIME: Duration = Duration::from_millis(100);
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Tiles {
-    pub album: Option<String>,
+    pub album: Option<AlbumLabel>,
     pub view: TimelineView,
     pub from: TilesFrom,
     pub limit: usize,
@@ -36,9 +36,9 @@ pub struct Tiles {
 pub enum TilesFrom {
     Offset(usize),
     /// At the tile of the file with this hash, or of its stack.
-    File(String),
+    File(Hex<BlobHash>),
     /// Not in the timeline's order: the page has the tiles of these files, as far as the album still has them.
-    Files(Vec<String>),
+    Files(Vec<Hex<BlobHash>>),
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -55,12 +55,12 @@ pub struct TilePage {
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct Tile {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub name: String,
     pub author: String,
     /// Among all photos: the ids of the albums that have it. The tile has the picture and the words of the first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
-    pub album_ids: Vec<String>,
+    pub album_ids: Vec<Hex<AlbumId>>,
     /// In pixels, as it is shown: after the turn.
     pub width: Option<u32>,
     pub height: Option<u32>,
@@ -121,7 +121,7 @@ impl Command for Tiles {
     const FROM_PAGE: &[PageRule] = &[
         PageRule::anywhere("only-here", |page| {
             let photos = photos_only_in(page.node, page.album_itself()?);
-            let from = TilesFrom::Files(photos.iter().map(|view| view.image.hash.hex()).collect());
+            let from = TilesFrom::Files(photos.iter().map(|view| view.image.hash.into()).collect());
 
             Ok(Tiles { album: page.album()?, view: TimelineView::default(), from, limit: 0 }.into())
         })
@@ -153,8 +153,7 @@ impl Command for Tiles {
         let add_lengths = move || {
             let deadline = Instant::now() + FILM_READING_TIME;
             for tile in page.tiles.iter_mut().filter(|tile| tile.kind == TileKind::Film) {
-                let film = BlobHash::from_hex(&tile.hash);
-                tile.duration_ms = film.and_then(|film| lengths.get(&blobs, film, deadline));
+                tile.duration_ms = lengths.get(&blobs, tile.hash.0, deadline);
             }
             page
         };
@@ -168,11 +167,11 @@ impl Tiles {
         let offset = match &self.from {
             TilesFrom::Offset(offset) => *offset,
             TilesFrom::Files(hashes) => {
-                let tiles = self.tiles(shelf, &mut hashes.iter().filter_map(|hash| BlobHash::from_hex(hash)));
+                let tiles = self.tiles(shelf, &mut hashes.iter().map(|hash| hash.0));
                 return Ok(TilePage { total: hashes.len() as u64, offset: 0, tiles, favourites: Vec::new() });
             }
             TilesFrom::File(hash) => {
-                let file = BlobHash::from_hex(hash).map(|file| shelf.top_of(file));
+                let file = Some(shelf.top_of(hash.0));
                 file.and_then(|file| tops.iter().position(|top| top.file == file)).ok_or_else(|| {
                     Failure::new(Code::NotFound, "this image is not here any more", "it may be in the trash")
                 })?
@@ -186,7 +185,7 @@ impl Tiles {
         let user = shelf.node.user().filter(|_| self.view.guest.is_none());
         let has_heart = |file: &BlobHash| shelf.photo(*file).has_heart_of(user);
 
-        let files = page.tiles.iter().filter_map(|tile| BlobHash::from_hex(&tile.hash));
+        let files = page.tiles.iter().map(|tile| tile.hash.0);
         files.filter(has_heart).map(|file| file.hex()).collect()
     }
 
@@ -200,7 +199,7 @@ impl Tiles {
 
         // Guests are told of no copies, so their requests read no backup.
         let without_original = entries.iter().filter(|entry| entry.lost && self.view.guest.is_none());
-        let files = without_original.filter_map(|entry| BlobHash::from_hex(&entry.hash)).collect();
+        let files = without_original.map(|entry| entry.hash.0).collect();
         let recoverable = Recoverable::expected_files(shelf.node, files);
 
         let tiles = places.into_iter().zip(entries).filter_map(|((at, file), entry)| {

@@ -29,10 +29,10 @@ pub struct FinishedList {
     /// Hashes and sizes are those of the stored files.
     pub stored: OriginalFiles,
     /// By the hashes of those that are not sent as they are.
-    pub finishings: BTreeMap<String, Finishing>,
+    pub finishings: BTreeMap<Hex<BlobHash>, Finishing>,
     /// By the hashes of the others.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub words: BTreeMap<String, AlbumWords>,
+    pub words: BTreeMap<Hex<BlobHash>, AlbumWords>,
 }
 
 impl Command for ListFinished {
@@ -48,11 +48,8 @@ impl Command for ListFinished {
         let label = call.album.clone();
         let mut stored = originals.run(call.clone()).await?;
 
-        let sizes: BTreeMap<BlobHash, u64> = stored
-            .files
-            .drain(..)
-            .filter_map(|file| Some((BlobHash::from_hex(&file.hash)?, file.size)))
-            .collect();
+        let sizes: BTreeMap<BlobHash, u64> =
+            stored.files.drain(..).filter_map(|file| Some((file.hash.0, file.size))).collect();
         let pictures: Vec<BlobHash> = sizes.keys().copied().collect();
         let list = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;
@@ -74,15 +71,15 @@ impl Command for ListFinished {
                     stored.missing.push(image.shown_name);
                     continue;
                 }
-                finishings.insert(image.hash.hex(), finishing);
+                finishings.insert(image.hash.into(), finishing);
             } else {
-                words.insert(image.hash.hex(), image.album_words);
+                words.insert(image.hash.into(), image.album_words);
             }
 
             let size = sizes.get(&image.hash).copied().unwrap_or(image.size);
             stored.files.push(OriginalFile {
                 name: image.file.name,
-                hash: image.hash.hex(),
+                hash: image.hash.into(),
                 size,
                 time: image.time,
             });

@@ -34,7 +34,7 @@ pub struct OriginalFiles {
 pub struct OriginalFile {
     /// The file's name, as `export` would call it.
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub size: u64,
     /// When the photo was taken, or if that is not known when it was added. Begins like `2026-11-21T08:30:00`.
     pub time: String,
@@ -71,7 +71,7 @@ impl Command for Originals {
             let files = files.filter(|image| names.insert(image.file.name.clone()));
             let files = files.map(|image| OriginalFile {
                 name: image.file.name,
-                hash: image.hash.hex(),
+                hash: image.hash.into(),
                 size: sizes.get(&image.hash).copied().unwrap_or_default(),
                 time: image.time,
             });
@@ -82,7 +82,7 @@ impl Command for Originals {
         // A download states its length, and an entry that was typed by hand may have a wrong size.
         let mend_sizes = move || {
             for file in &mut originals.files {
-                let stored_size = BlobHash::from_hex(&file.hash).and_then(|hash| blobs.size(&hash.0));
+                let stored_size = blobs.size(file.hash.as_bytes());
                 file.size = stored_size.unwrap_or(file.size);
             }
             Ok(originals)

@@ -65,7 +65,7 @@ pub struct HitList {
     /// A stack counts once.
     pub total: u64,
     /// The hashes of the first ones.
-    pub files: Vec<String>,
+    pub files: Vec<Hex<BlobHash>>,
     /// Of `files`, if they are in the order of their days.
     pub months: Option<Vec<MonthCount>>,
     /// The name of the photo or the place that was asked for.
@@ -172,7 +172,7 @@ impl FindHits {
         list.total = tops.len() as u64;
         list.files = match self.order {
             HitOrder::Best | HitOrder::Newest | HitOrder::Oldest => {
-                tops.iter().take(HITS_MAX).map(|top| top.file.hex()).collect()
+                tops.iter().take(HITS_MAX).map(|top| top.file.into()).collect()
             }
             HitOrder::Added => sorted(shelf, &tops, Sort::Date)?,
             HitOrder::Name => sorted(shelf, &tops, Sort::Name)?,
@@ -184,16 +184,16 @@ impl FindHits {
     }
 }
 
-fn sorted(shelf: &Shelf<'_>, tops: &[DatedFile], sort: Sort) -> Result<Vec<String>> {
+fn sorted(shelf: &Shelf<'_>, tops: &[DatedFile], sort: Sort) -> Result<Vec<Hex<BlobHash>>> {
     let (reverse, limit) = (sort == Sort::Date, Some(HITS_MAX));
     let flags = SelectFlags { sort: Some(sort), reverse, limit, ..SelectFlags::default() };
     let (node, Some(album)) = (shelf.node, shelf.single()) else {
         let files: Vec<BlobHash> = tops.iter().map(|top| top.file).collect();
         let (entries, _) = flags.find_across(shelf, Some(&files))?;
-        return Ok(entries.iter().map(|(_, view)| view.image.hash.hex()).collect());
+        return Ok(entries.iter().map(|(_, view)| view.image.hash.into()).collect());
     };
     let views = tops.iter().filter_map(|top| album.images_of_blob(&top.file).into_iter().next());
-    Ok(flags.select_from(node, album, views)?.views.iter().map(|view| view.image.hash.hex()).collect())
+    Ok(flags.select_from(node, album, views)?.views.iter().map(|view| view.image.hash.into()).collect())
 }
 
 fn ranked(node: &Handle, ranking: Ranking) -> Found {

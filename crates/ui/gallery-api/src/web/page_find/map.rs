@@ -86,12 +86,12 @@ pub struct MapTown {
 /// Has the keys of a tile that its picture needs.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MapCover {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub turn: u16,
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub shows: Option<ShownVersion>,
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
-    pub album_ids: Vec<String>,
+    pub album_ids: Vec<Hex<AlbumId>>,
 }
 
 /// What a page needs to word the title of a mark in its own language.
@@ -150,7 +150,7 @@ async fn covers(node: &Handle, meant: &Meant, files: Vec<BlobHash>) -> Result<Ve
         let album_ids =
             entry.iter().flat_map(|entry| shelf.albums_with(entry)).map(|album| album.id).collect();
         let shows = entry.and_then(|(at, _)| shelf.shown_version(at, *file));
-        MapCover { hash: file.hex(), turn: shelf.photo(*file).turn(), shows, album_ids }
+        MapCover { hash: file.into(), turn: shelf.photo(*file).turn(), shows, album_ids }
     };
     meant.read(node, move |shelf| Ok(files.iter().map(|file| cover(shelf, file)).collect())).await
 }

@@ -30,7 +30,7 @@ const LINKED_TURN: Duration = Duration::from_millis(
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct AddClassic {
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub size: u64,
 }
 
@@ -46,13 +46,10 @@ pub struct AddClassics {
 fn parse_classic(words: &[impl AsRef<OsStr>]) -> Option<AddClassic> {
     let [name, hash, size] = words else { return None };
     let (name, hash, size) = (name.as_ref().to_str()?, hash.as_ref().to_str()?, size.as_ref().to_str()?);
-    if hash.len() != 64
-        || !hash.bytes().all(|b| b.is_ascii_hexdigit())
-        || !size.bytes().all(|b| b.is_ascii_digit())
-    {
+    if !size.bytes().all(|b| b.is_ascii_digit()) {
         return None;
     }
-    Some(AddClassic { name: name.to_owned(), hash: hash.to_ascii_lowercase(), size: size.parse().ok()? })
+    Some(AddClassic { name: name.to_owned(), hash: hash.parse().ok()?, size: size.parse().ok()? })
 }
 
 /// Reads `NAME WORD SIZE`, where any word stands for the hash. The same word gives the same hash on all peers. Returns `None` if
@@ -126,15 +123,6 @@ fn start_adding(
     }
 }
 
-fn wrong_hash(typed: &str) -> Failure {
-    let message = format!("{:?} is not a BLAKE3 hash", shorten(typed, 80));
-    Failure::new(
-        Code::Usage,
-        message,
-        "it has 64 hex digits: \0/addImage NAME HASH SIZE. To add a photo, name only its file",
-    )
-}
-
 impl AddClassic {
     /// `None` if the words after the command are not of this form.
     pub fn of_words(words: &[impl AsRef<OsStr>]) -> Result<Option<AddClassic>> {
@@ -145,7 +133,7 @@ impl AddClassic {
     /// Checks the entry, and makes an image of it. Returns it with its name, which stands here for the path of a file.
     fn checked_image(&self) -> Result<(String, Image)> {
         let name = check_image_name(&self.name)?;
-        let hash = BlobHash::from_hex(&self.hash).ok_or_else(|| wrong_hash(&self.hash))?;
+        let hash = self.hash.0;
         let (size, size_max) = (self.size, store::FILM_BYTES_MAX);
         if size > size_max {
             let message = format!("{size} bytes are more than the limit of {size_max}");
@@ -312,7 +300,7 @@ mod tests {
 
     #[tokio::test]
     async fn no_entry_is_started_or_acknowledged_after_one_that_the_disk_has_refused() {
-        let entry = AddClassic { name: "a.jpg".into(), hash: "ab".repeat(32), size: 1 };
+        let entry = AddClassic { name: "a.jpg".into(), hash: "ab".repeat(32).parse().unwrap(), size: 1 };
         let mut edits = Edits { entries: vec![entry; 2 * ENTRIES_PER_TURN].into_iter(), ..Edits::default() };
         let mut count = 0;
         let mut start = |_| {
@@ -354,6 +342,6 @@ mod tests {
         check(&["a.jpg", hash, "99999999999999999999999"], false);
         let words: Vec<OsString> = ["a.jpg", hash, "7"].iter().map(OsString::from).collect();
         let found = parse_classic(&words).unwrap();
-        assert_eq!((found.hash, found.size), (hash.to_lowercase(), 7));
+        assert_eq!((found.hash.hex(), found.size), (hash.to_lowercase(), 7));
     }
 }

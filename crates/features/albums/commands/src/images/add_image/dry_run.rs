@@ -24,7 +24,7 @@ impl AddedImages {
                 Ok(ImportedFile::New(file)) => match new_names.get(&file.image.hash).cloned() {
                     Some(name) => {
                         let path = file.path.display().to_string();
-                        self.already.push(super::KnownImage { path, name, hash: file.image.hash.hex() });
+                        self.already.push(super::KnownImage { path, name, hash: file.image.hash.into() });
                     }
                     None => {
                         new_paths.push(file.path.display().to_string());

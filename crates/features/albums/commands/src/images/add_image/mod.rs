@@ -240,7 +240,7 @@ impl Command for AddImage {
 impl AddImage {
     pub async fn add_files(
         self,
-        album_label: Option<String>,
+        album_label: Option<AlbumLabel>,
         found_by: FoundBy,
         node: &Handle,
         progress_sender: &ProgressSender,
@@ -270,12 +270,12 @@ impl AddImage {
     /// As [`AddImage::add_files`], and notes by path the hash that each file has in the album. `sent` is given for the files of a browser.
     pub async fn add_noting_hashes(
         self,
-        album_label: Option<String>,
+        album_label: Option<AlbumLabel>,
         found_by: FoundBy,
         sent: Option<SentFolders>,
         node: &Handle,
         progress_sender: &ProgressSender,
-        hashes: &mut BTreeMap<String, String>,
+        hashes: &mut BTreeMap<String, Hex<BlobHash>>,
     ) -> Result<(AddedImages, Option<CommandId>)> {
         let name = self.name.as_deref().map(check_image_name).transpose()?;
         let label = album_label.clone();
@@ -352,7 +352,7 @@ impl AddImage {
                 Err(failure) => report.failed.push(failure),
             }
         }
-        hashes.extend(told_files.iter().map(|file| (file.path.display().to_string(), file.hash.hex())));
+        hashes.extend(told_files.iter().map(|file| (file.path.display().to_string(), Hex(file.hash))));
         if matches!(found_by, FoundBy::User | FoundBy::UserByName) {
             let files = told_files.iter().map(|file| file.hash).collect();
             Box::pin(keep_again(node, files)).await?;

@@ -61,7 +61,7 @@ pub struct RemovedFile {
     pub path: String,
     /// The image's name in the trash.
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub removed_by: String,
     /// Whether `restore` would bring it back for this user.
     pub may_restore: bool,
@@ -139,7 +139,7 @@ pub(super) async fn describe(
                 }
             };
             let path = path.display().to_string();
-            Some(RemovedFile { path, name: name.clone(), hash: hash.hex(), removed_by, may_restore })
+            Some(RemovedFile { path, name: name.clone(), hash: hash.into(), removed_by, may_restore })
         };
         Ok(files.into_iter().filter_map(describe_file).collect())
     };

@@ -88,7 +88,7 @@ pub struct KnownImage {
     /// The path of the file; for an entry without a file, its name.
     pub path: String,
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
 }
 
 impl From<KnownEntry> for KnownImage {
@@ -99,7 +99,7 @@ impl From<KnownEntry> for KnownImage {
 
 impl From<KnownFile> for KnownImage {
     fn from(KnownFile { path, hash, name }: KnownFile) -> Self {
-        Self { path: path.display().to_string(), name, hash: hash.hex() }
+        Self { path: path.display().to_string(), name, hash: hash.into() }
     }
 }
 
@@ -370,7 +370,8 @@ impl Show for AddedImages {
             }
 
             // `/filter` takes what stands after `--` for the recipe, so such an image is named by its hash.
-            let filtered = if name.starts_with("-- ") { human::short_id(&image.hash) } else { name.clone() };
+            let filtered =
+                if name.starts_with("-- ") { human::short_id(&image.hash.hex()) } else { name.clone() };
             format!("\0/getImages, \0/filter {filtered} sepia, \0/rateImage {name} 5")
         });
         Page { out, notes, next }

@@ -112,7 +112,7 @@ impl Command for ExportTree {
 /// Whether there is anything to export, and the names of the user's albums that this computer does not have.
 fn survey(node: &Snapshot) -> (bool, Vec<String>) {
     // A successor that the user does not follow is none of their albums.
-    let offered: BTreeSet<String> = open_offers(node).iter().map(|(_, offer)| offer.next.hex()).collect();
+    let offered: BTreeSet<AlbumId> = open_offers(node).iter().map(|(_, offer)| offer.next).collect();
     let known = known_albums(node);
     let elsewhere = known.iter().filter(|album| !album.here && !offered.contains(&album.album_id));
 

@@ -31,7 +31,7 @@ pub struct TreeReport {
 #[serde(default)]
 pub(super) struct AlbumReport {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     /// Its name in the tree; `None` after an error.
     pub folder: Option<String>,
     pub written: u64,
@@ -64,7 +64,7 @@ pub(super) struct AlbumReport {
 
 impl AlbumReport {
     pub(crate) fn empty(album: &WantedAlbum) -> Self {
-        AlbumReport { album: album.name.clone(), album_id: album.id.hex(), ..Self::default() }
+        AlbumReport { album: album.name.clone(), album_id: album.id.into(), ..Self::default() }
     }
 
     /// `image_paths` tells the clashes of images from those of sidecars.

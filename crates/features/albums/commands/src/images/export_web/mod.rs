@@ -73,7 +73,7 @@ impl Command for ExportWeb {
 
 async fn export(
     request: ExportWeb,
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     node: &Handle,
     progress_sender: &ProgressSender,
 ) -> Result<ExportReport> {

@@ -60,7 +60,7 @@ pub struct PersonEntry {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Portrait {
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     pub name: String,
     pub turn: u16,
     /// Left, top, width and height, as fractions of the picture before its turn.
@@ -123,7 +123,7 @@ impl People {
                 hidden: person.is_hidden,
                 merged: person.merged_names().into_iter().take(MERGED_MAX).map(str::to_owned).collect(),
                 namesakes: namesakes::first_names(person).into_iter().take(MERGED_MAX).collect(),
-                face: Portrait { hash: file.hex(), name, turn: album.turn(&file), area },
+                face: Portrait { hash: file.into(), name, turn: album.turn(&file), area },
             })
         };
         Ok(PeopleList {

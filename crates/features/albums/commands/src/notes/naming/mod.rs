@@ -25,7 +25,7 @@ use commands_core::prelude::*;
 /// Says of each file whether somebody is in it, as one command. Files that have left the album are passed over.
 pub async fn say_of_files(
     node: &Handle,
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     name: &str,
     said: Vec<(BlobHash, Presence)>,
 ) -> Result<NotedImages> {

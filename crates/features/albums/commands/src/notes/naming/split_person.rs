@@ -81,7 +81,7 @@ impl Command for SplitPerson {
 }
 
 /// Parts namesakes if the name means any, and else those who were merged.
-async fn part(node: &Handle, label: Option<String>, name: String) -> Result<NotedImages> {
+async fn part(node: &Handle, label: Option<AlbumLabel>, name: String) -> Result<NotedImages> {
     let album = label.clone();
     let wanted = name.clone();
     let has_namesakes = move |node: &Snapshot| {
@@ -108,7 +108,7 @@ fn namesakes_meant<'a>(album: &'a Album, name: &str) -> Option<(&'a Person, Vec<
     (!first_names.is_empty()).then_some((person, first_names))
 }
 
-async fn undo_merges(node: &Handle, album: Option<String>, name: String) -> Result<NotedImages> {
+async fn undo_merges(node: &Handle, album: Option<AlbumLabel>, name: String) -> Result<NotedImages> {
     write_notes(node, album, Field::Same, move |_, album, plan| {
         let person = person_named(album, &name)?;
         if person.merged_names().is_empty() {
@@ -127,7 +127,7 @@ async fn undo_merges(node: &Handle, album: Option<String>, name: String) -> Resu
 
 async fn move_photos(
     node: &Handle,
-    album: Option<String>,
+    album: Option<AlbumLabel>,
     from: String,
     to: String,
     which: ImageChoice,

@@ -286,14 +286,14 @@ impl Command for Filter {
 impl Filter {
     async fn make(
         self,
-        album_label: Option<String>,
+        album_label: Option<AlbumLabel>,
         node: &Handle,
         progress_sender: &ProgressSender,
     ) -> Result<FilteredImage> {
         let Filter { name, recipe, new_name, lab, together, wording } = self;
         let album = album_label;
         let (album, lab) = (album.as_deref(), lab.as_deref());
-        let id = require_right_to_add(node, album.map(str::to_owned)).await?;
+        let id = require_right_to_add(node, album.map(AlbumLabel::from)).await?;
         let new_name = new_name.as_deref().map(check_image_name).transpose()?;
 
         let mut text = match lab {
@@ -436,7 +436,7 @@ impl Command for FilterMany {
 
         let id = require_right_to_add(call.node, call.album.clone()).await?;
         // The current album may change while this command runs.
-        call.album = Some(id.hex());
+        call.album = Some(id.into());
         if !self.names.is_empty() {
             let choice = ImageChoice { names: std::mem::take(&mut self.names), select: self.select };
             let find_images = move |node: &Snapshot| images_to_filter(node, album_here(node, id)?, &choice);
@@ -487,7 +487,7 @@ impl FilterMany {
 
     async fn add_versions(
         self,
-        album_label: Option<String>,
+        album_label: Option<AlbumLabel>,
         node: &Handle,
         id: AlbumId,
         progress_sender: &ProgressSender,

@@ -101,7 +101,7 @@ pub(super) fn plan(
 
         let own_recipe = own_order.to_string();
         if let Some((name, hash)) = known_versions.get(&(view.image.hash, own_recipe.clone())) {
-            report.already.push(KnownVersion { source: view.name, name: name.clone(), hash: hash.hex() });
+            report.already.push(KnownVersion { source: view.name, name: name.clone(), hash: hash.into() });
         } else if !commands_core::common::transfers::is_within_reach(node, &view.image.hash) {
             let is_only_entry = commands_core::common::holders::was_never_brought(node, &view.image.hash);
             let message = if is_only_entry { "nobody has brought its file" } else { "not downloaded yet" };

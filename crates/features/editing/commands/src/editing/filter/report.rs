@@ -61,7 +61,7 @@ pub struct KnownVersion {
     /// Name of the image that it was made of.
     pub source: String,
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

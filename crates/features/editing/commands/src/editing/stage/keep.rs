@@ -26,7 +26,7 @@ use commands_core::prelude::*;
 pub(super) async fn keep_result(
     node: &Handle,
     id: AlbumId,
-    album_label: Option<String>,
+    album_label: Option<AlbumLabel>,
     new_name: Option<String>,
     lab: Option<String>,
     overruling: Overruling,
@@ -102,9 +102,7 @@ async fn announce(
     command: Option<String>,
 ) -> Result<(FilterRemarks, Option<String>)> {
     let FilteredImage { image: entry, new: is_new, remarks, .. } = reply;
-    let image = BlobHash::from_hex(&entry.hash);
-    let image =
-        image.ok_or_else(|| Failure::new(Code::Internal, "the version has no hash", "please report this"))?;
+    let image = entry.hash.0;
     // The name in the album itself. `entry.name` may have digits added that tell equal names apart on this device.
     let read_view = move |node: &mut Node| node.engine.album(&id)?.images_of_blob(&image).into_iter().next();
     let view = node.with(read_view).await?;
@@ -128,7 +126,7 @@ async fn keep_picture(
 
     if name != picture.image.name {
         let name = name.clone();
-        let renamed = write_notes(node, Some(id.hex()), Field::Name, move |_, album, plan| {
+        let renamed = write_notes(node, Some(id.into()), Field::Name, move |_, album, plan| {
             // The note that renames an entry refers to the name under which it was added.
             if let Some(Fact::Image(added)) = album.fact(&picture.id).map(|element| element.fact) {
                 plan.write(&picture, &added.name, Some(name));

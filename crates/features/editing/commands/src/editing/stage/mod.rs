@@ -253,7 +253,7 @@ impl Command for Stage {
             }
             StageAct::Keep { new_name, lab, overrules } => {
                 let act = StageAct::Keep { new_name: new_name.clone(), lab: lab.clone(), overrules: true };
-                let confirmed = Stage { act, wording }.in_album(Some(id.hex()));
+                let confirmed = Stage { act, wording }.in_album(Some(id.into()));
                 let overruling = if overrules { Overruling::Clashes } else { Overruling::Nothing };
 
                 let kept = keep_result(call.node, id, album_label, new_name, lab, overruling, call.progress);

@@ -22,7 +22,7 @@ pub struct StageState {
     pub album: String,
     /// Name of the image on the stage; `null`: none is open.
     pub image: Option<String>,
-    pub hash: Option<String>,
+    pub hash: Option<Hex<BlobHash>>,
     /// Whether the album shows it turned. The rows of `made` are those of its file.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_turned: bool,
@@ -149,7 +149,7 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
     Ok(StageState {
         album,
         image: Some(name_here(&show.image, &show.name)),
-        hash: Some(show.image.hex()),
+        hash: Some(show.image.into()),
         is_turned: album_here(node, id)?.turn(&show.image) != 0,
         term,
         coordinator,
@@ -167,7 +167,7 @@ pub(super) fn read_state(node: &mut Node, id: AlbumId) -> Result<StageState> {
 
 /// Fills in `edit_of`, `next_picture`, `newer_picture` and `photos`, which may take too long for the node's loop.
 pub(super) async fn add_pictures(node: &Handle, id: AlbumId, state: &mut StageState) -> Result<()> {
-    let Some(picture) = state.hash.as_deref().and_then(BlobHash::from_hex) else {
+    let Some(Hex(picture)) = state.hash else {
         return Ok(());
     };
 
@@ -183,7 +183,7 @@ pub(super) async fn add_pictures(node: &Handle, id: AlbumId, state: &mut StageSt
     };
     state.edit_of = node.read_snapshot(find_photo).await?;
 
-    let named = |view: crdt::ImageView| PageImage { hash: view.image.hash.hex(), name: view.name };
+    let named = |view: crdt::ImageView| PageImage { hash: view.image.hash.into(), name: view.name };
     match state.seconds_to_vote() {
         Some(_) => state.newer_picture = newest_picture(node, id).await?.map(named),
         None => state.next_picture = next_picture(node, id).await?.map(named),

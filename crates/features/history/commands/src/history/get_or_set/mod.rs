@@ -107,7 +107,7 @@ pub struct Element {
     pub kind: String,
     /// The file that it is about, in hex as other commands give it.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub hash: Option<String>,
+    pub hash: Option<Hex<BlobHash>>,
     /// The fact as it was signed, but without a vault's credentials and the words about a purged photo.
     pub value: Value,
 }
@@ -129,7 +129,7 @@ impl Element {
         Element {
             dot: raw_dot(id.actor, id.seq),
             kind: value["kind"].as_str().unwrap_or_default().to_owned(),
-            hash: file.map(|file| file.hex()),
+            hash: file.map(Hex::from),
             value,
         }
     }
@@ -156,7 +156,7 @@ pub struct Tombstone {
     pub kind: String,
     /// This field and the next are as in [`Element`].
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub hash: Option<String>,
+    pub hash: Option<Hex<BlobHash>>,
     pub value: Value,
     /// The ops that remove it, as (actor, last seq): an op has a number for each of its facts.
     pub by: Vec<RawDot>,

@@ -148,7 +148,7 @@ impl Command for Log {
             let rest = Log { limit, offset: self.offset - skipped, ..self.clone() };
 
             // The member or the image may have come later.
-            let Ok(earlier) = rest.read(Some(archive.hex()), call.node).await else { break };
+            let Ok(earlier) = rest.read(Some(archive.into()), call.node).await else { break };
             skipped += earlier.skipped;
             history.inherited.extend(earlier.history.inherited);
             history.merges.extend(earlier.history.merges);
@@ -176,7 +176,7 @@ impl Typed for Log {
 
 impl Log {
     /// Reads a page of one album's history, with the times of arrival.
-    async fn read(self, album_label: Option<String>, node: &Handle) -> Result<ReadHistory> {
+    async fn read(self, album_label: Option<AlbumLabel>, node: &Handle) -> Result<ReadHistory> {
         let mut read =
             node.read_snapshot(move |node| self.read_history(album_label.as_deref(), node)).await??;
         summaries::store(node, read.album, std::mem::take(&mut read.new_summaries)).await?;
@@ -257,7 +257,7 @@ impl Log {
 
 /// `a.jpg: bob gave it 3 stars`, by the ids of the commands. The photo may be in the trash.
 fn texts_of_lost_work(album: &Album, overruled: &[OverruledWork]) -> BTreeMap<String, String> {
-    let file_of = |work: &OverruledWork| BlobHash::from_hex(&work.hash);
+    let file_of = |work: &OverruledWork| work.hash.map(|hash| hash.0);
     let names = album.names_of(&overruled.iter().filter_map(file_of).collect());
 
     let text_of = |work: &OverruledWork| {

@@ -45,7 +45,7 @@ pub struct Story {
     pub album: String,
     /// The name that was asked for, as it shows now or did last.
     pub name: String,
-    pub hash: String,
+    pub hash: Hex<BlobHash>,
     /// Whether it is in the album now.
     pub here: bool,
     /// Who purged it, or the image that it is a version of; `null` if it is not purged.
@@ -136,8 +136,8 @@ impl Command for Why {
 
         // The story goes on in the albums that this one continues, unless the image came later.
         for archive in call.node.with(move |node| node.predecessors_of(album)).await? {
-            let there = Why { name: story.hash.clone() };
-            let Ok((_, earlier)) = there.read(Some(archive.hex()), call.node).await else { break };
+            let there = Why { name: story.hash.hex() };
+            let Ok((_, earlier)) = there.read(Some(archive.into()), call.node).await else { break };
 
             let label = move |node: &mut Node| album_here(node, archive).map(|it| node.name_with_owner(it));
             let why =
@@ -154,7 +154,7 @@ impl Typed for Why {
 }
 
 impl Why {
-    async fn read(self, album_label: Option<String>, node: &Handle) -> Result<(AlbumId, Story)> {
+    async fn read(self, album_label: Option<AlbumLabel>, node: &Handle) -> Result<(AlbumId, Story)> {
         let (album_id, mut story) =
             node.read_snapshot(move |node| self.read_story(album_label.as_deref(), node)).await??;
         let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
@@ -188,7 +188,7 @@ impl Why {
         let story = Story {
             album: album.name().to_owned(),
             name: shown_name,
-            hash: hash.hex(),
+            hash: hash.into(),
             here: present_view.is_some(),
             purged_by: commands_core::changes::purged::purged_images(album)
                 .get(&hash)

@@ -103,12 +103,8 @@ impl Story {
 }
 
 fn noted_text(note: &StoryNote, event: &StoryEvent) -> String {
-    let named = NamedNote {
-        name: String::new(),
-        hash: String::new(),
-        key: note.key.clone(),
-        value: note.value.clone(),
-    };
+    let named =
+        NamedNote { name: String::new(), hash: None, key: note.key.clone(), value: note.value.clone() };
     let fate = match note.standing {
         NoteStanding::Replaced => ", changed since",
         NoteStanding::Lost => ", but what another wrote meanwhile counts",

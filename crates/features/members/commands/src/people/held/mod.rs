@@ -122,7 +122,7 @@ pub struct HeldList {
 pub struct HeldEntry {
     pub id: String,
     pub user: String,
-    pub user_id: String,
+    pub user_id: Hex<UserId>,
     pub device: String,
     /// When it was done, RFC 3339 UTC, by the author's clock; `null` if the command states no time.
     pub at: Option<String>,
@@ -291,7 +291,7 @@ impl Held {
         })
     }
 
-    async fn accept(self, album_label: Option<String>, node: &Handle) -> Result<HeldList> {
+    async fn accept(self, album_label: Option<AlbumLabel>, node: &Handle) -> Result<HeldList> {
         let plan = move |node: &Snapshot| {
             let album = node.album(album_label.as_deref())?;
             rights::require_role(node, album, Role::Curator)?;
@@ -384,7 +384,7 @@ impl Held {
             HeldEntry {
                 id: command.id.hex(),
                 user: reader.name(&command.user),
-                user_id: command.user.hex(),
+                user_id: command.user.into(),
                 device: command.device.hex(),
                 at: command.at.map(rfc3339),
                 why: reader.reason(&command.user, command.reason),

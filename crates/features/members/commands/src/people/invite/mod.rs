@@ -149,7 +149,7 @@ impl Command for Invite {
     type Scope = OfAlbum;
     type Reply = InviteCode;
 
-    fn given_originals(&self, album: Option<String>) -> Option<GivenOriginals> {
+    fn given_originals(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         (self.role == Role::Curator.to_string()).then_some(GivenOriginals::InTrash(album))
     }
 
@@ -301,7 +301,7 @@ impl Command for CancelInvite {
         }
         let id = own_code.album;
         // The code has ended in any case. If this fails, the user's other computers take it for open until it expires.
-        let _ = commands_core::entrances::phone_notes::note_sharing(call.node, id.hex(), Default::default())
+        let _ = commands_core::entrances::phone_notes::note_sharing(call.node, id.into(), Default::default())
             .await;
 
         let name =

@@ -93,7 +93,7 @@ pub(crate) async fn join(
         let name = |user: Option<UserId>| user.map(|user| node.name_of(&user)).unwrap_or_default();
         let joined = JoinedAlbum {
             album: album.name().to_owned(),
-            album_id: id.hex(),
+            album_id: id.into(),
             owner: name(album.owner()),
             by: name(inviter),
             role: rights::shown_role(node, album).to_string(),

@@ -151,7 +151,7 @@ pub struct Join {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct JoinedAlbum {
     pub album: String,
-    pub album_id: String,
+    pub album_id: Hex<AlbumId>,
     pub owner: String,
     /// Who invited this user.
     pub by: String,

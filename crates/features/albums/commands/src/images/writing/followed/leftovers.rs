@@ -69,11 +69,7 @@ impl Cleared {
 impl FollowedFolder {
     pub(crate) fn leftovers(&self, wanted: &[ImageToWrite]) -> Vec<Leftover> {
         let wanted: BTreeSet<_> = wanted.iter().map(|image| (&image.file.name, image.hash)).collect();
-        let all = self
-            .ledger
-            .files
-            .iter()
-            .filter_map(|(name, entry)| Some((name, BlobHash::from_hex(&entry.hash)?)));
+        let all = self.ledger.files.iter().filter_map(|(name, entry)| Some((name, entry.hash.0)));
         all.filter(|file| !wanted.contains(file))
             .map(|(name, hash)| Leftover { name: name.clone(), hash })
             .collect()
@@ -96,7 +92,7 @@ impl FollowedFolder {
         self.ledger.removed.retain(|name, _| self.dir.join(name).is_file());
         let mut moved_out = self.move_out(blobs, leftovers, &mut cleared)?;
 
-        coming.extend(self.ledger.removed.values().filter_map(|hash| BlobHash::from_hex(hash)));
+        coming.extend(self.ledger.removed.values().map(|hash| hash.0));
         self.announce(blobs, wanted, &coming)?;
         self.take_back(blobs, wanted, &mut cleared);
 
@@ -147,7 +143,7 @@ impl FollowedFolder {
                     Ok(false) => cleared.kept.push(name.clone()),
                     Ok(true) => {
                         let new_name = self.free_name_in_removed(&name, &hash);
-                        self.ledger.removed.insert(new_name.clone(), hash.hex());
+                        self.ledger.removed.insert(new_name.clone(), hash.into());
                         moves.push((name, Leftover { name: new_name, hash }));
                         continue;
                     }
@@ -182,11 +178,11 @@ impl FollowedFolder {
 
     /// Moves files out of `removed/` to where the album wants their bytes.
     fn take_back(&mut self, blobs: &Blobs, wanted: &[ImageToWrite], cleared: &mut Cleared) {
-        let mut names_by_hash: BTreeMap<String, String> =
+        let mut names_by_hash: BTreeMap<Hex<BlobHash>, String> =
             self.ledger.removed.iter().map(|(name, hash)| (hash.clone(), name.clone())).collect();
 
         for image in wanted {
-            let hash = image.hash.hex();
+            let hash = Hex(image.hash);
             let Some(name) = names_by_hash.get(&hash).cloned() else { continue };
             let (from, to) = (self.dir.join(&name), self.dir.join(&image.file.name));
             if to.symlink_metadata().is_ok() {
@@ -226,12 +222,11 @@ impl FollowedFolder {
 
     /// Allows deleting a file if the export has written the same bytes under another name, and they are still good there.
     fn permit_by_other_file(&self, blobs: &Blobs, hash: &BlobHash) -> Option<Permit> {
-        let hex = hash.hex();
         let others = self
             .ledger
             .files
             .iter()
-            .filter(|(_, entry)| entry.hash == hex && entry.origin == Origin::Written);
+            .filter(|(_, entry)| entry.hash.0 == *hash && entry.origin == Origin::Written);
         let mut paths = others.map(|(name, _)| self.dir.join(name)).filter(|path| self.is_plain_file(path));
         paths.find_map(|path| permit_by_reading(blobs, &path, hash))
     }

@@ -33,13 +33,13 @@ impl FollowedFolder {
         is_first_round: bool,
     ) -> Result<Self> {
         let stored = Ledger::read(&dir)?;
-        let first_album = stored.as_ref().and_then(|ledger| AlbumId::from_hex(&ledger.album));
+        let first_album = stored.as_ref().map(|ledger| ledger.album.0);
         let album = first_album.filter(|first| former.contains(first)).unwrap_or(album);
 
         let refuse =
             |code, why: &str, hint| Err(Failure::new(code, format!("{} {why}", dir.display()), hint));
         match &stored {
-            Some(ledger) if ledger.album != album.hex() => {
+            Some(ledger) if ledger.album.0 != album => {
                 return refuse(Code::Exists, "follows another album", "give each album a folder of its own");
             }
             _ if is_first_round => {}
@@ -62,14 +62,14 @@ impl FollowedFolder {
     /// continued, the ledger and the seals of the sidecars keep the id of the first one.
     pub(crate) fn open_in_tree(dir: PathBuf, album: AlbumId) -> Result<Self> {
         let stored = Ledger::read(&dir)?;
-        let first_album = stored.as_ref().and_then(|ledger| AlbumId::from_hex(&ledger.album));
+        let first_album = stored.as_ref().map(|ledger| ledger.album.0);
         Self::with_ledger(dir, first_album.unwrap_or(album), 0, stored)
     }
 
     fn with_ledger(dir: PathBuf, album: AlbumId, run: u32, stored: Option<Ledger>) -> Result<Self> {
         let files = stored.as_ref().map(|ledger| ledger.files.clone()).unwrap_or_default();
         let removed = stored.as_ref().map(|ledger| ledger.removed.clone()).unwrap_or_default();
-        let ledger = Ledger { album: album.hex(), run, files, removed };
+        let ledger = Ledger { album: album.into(), run, files, removed };
 
         let writer = FolderWriter::open(dir.clone(), false)?;
         Ok(Self { dir, album, writer, ledger, stored })
@@ -93,7 +93,7 @@ impl FollowedFolder {
         for image in wanted.iter().filter(|image| Stamp::of(&self.dir.join(&image.file.name)).is_none()) {
             self.ledger.files.remove(&image.file.name);
             if blobs.size(&image.hash.0).is_some() || coming.contains(&image.hash) {
-                let entry = Entry { hash: image.hash.hex(), origin: Origin::Written, stamp: None };
+                let entry = Entry { hash: image.hash.into(), origin: Origin::Written, stamp: None };
                 announced.files.insert(image.file.name.clone(), entry);
             }
         }
@@ -109,13 +109,13 @@ impl FollowedFolder {
     }
 
     fn entry_of(&self, image: &ImageToWrite) -> Option<&Entry> {
-        self.ledger.files.get(&image.file.name).filter(|entry| entry.hash == image.hash.hex())
+        self.ledger.files.get(&image.file.name).filter(|entry| entry.hash.0 == image.hash)
     }
 
     /// What an earlier round found, if the file has not changed since.
     fn known_outcome(&self, image: &ImageToWrite) -> Option<WriteOutcome> {
         let entry = self.ledger.files.get(&image.file.name)?;
-        if entry.hash != image.hash.hex() {
+        if entry.hash.0 != image.hash {
             // A leftover waits there.
             return Some(WriteOutcome::NameTaken);
         }
@@ -137,7 +137,7 @@ impl FollowedFolder {
             _ => return,
         };
         let entry =
-            Entry { hash: image.hash.hex(), origin, stamp: Stamp::of(&self.dir.join(&image.file.name)) };
+            Entry { hash: image.hash.into(), origin, stamp: Stamp::of(&self.dir.join(&image.file.name)) };
         self.ledger.files.insert(image.file.name.clone(), entry);
     }
 }

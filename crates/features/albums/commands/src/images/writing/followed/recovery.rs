@@ -88,15 +88,15 @@ pub(crate) async fn recover_originals(
 
 impl FollowedFolder {
     fn suspects(&self, wanted: &[ImageToWrite], lost: &BTreeSet<BlobHash>) -> Vec<Suspect> {
-        let mut names_by_hash: BTreeMap<&str, BTreeSet<String>> = BTreeMap::new();
+        let mut names_by_hash: BTreeMap<BlobHash, BTreeSet<String>> = BTreeMap::new();
         let files = self.ledger.files.iter().map(|(name, entry)| (name, &entry.hash));
         for (name, hash) in files.chain(&self.ledger.removed) {
-            names_by_hash.entry(hash.as_str()).or_default().insert(name.clone());
+            names_by_hash.entry(hash.0).or_default().insert(name.clone());
         }
 
         let mut suspects: BTreeMap<BlobHash, Suspect> = BTreeMap::new();
         for image in wanted {
-            let known_names = names_by_hash.get(image.hash.hex().as_str());
+            let known_names = names_by_hash.get(&image.hash);
             let will_move = known_names.is_some() && self.entry_of(image).is_none();
             if !will_move && !lost.contains(&image.hash) {
                 continue;

@@ -154,7 +154,7 @@ impl ShownAgain {
             again.entries.push(entry_to_show(album, &picture, times[&picture.hash]));
 
             let name = views.into_iter().next().map_or_else(|| picture.name.clone(), |view| view.name);
-            again.known.push(KnownVersion { source, name, hash: picture.hash.hex() });
+            again.known.push(KnownVersion { source, name, hash: picture.hash.into() });
             again.files.extend(stored_files([&picture].into_iter()));
         }
         again

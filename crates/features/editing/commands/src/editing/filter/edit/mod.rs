@@ -256,7 +256,7 @@ impl Command for EditPhotos {
     async fn run(mut self, mut call: Call<'_>) -> Result<Self::Reply> {
         let id = require_right_to_add(call.node, call.album.clone()).await?;
         // The current album may change while this command runs.
-        call.album = Some(id.hex());
+        call.album = Some(id.into());
 
         let single_name = match &self.which.names[..] {
             [name] if means_one_image(call.node, call.album.as_deref(), name).await? => Some(name.clone()),
@@ -314,14 +314,14 @@ async fn reply_for_one(
 
         // If no step is left, the photo shows itself.
         let unedited = report.remarks.unedited.iter().filter_map(|photo| image_named(album, photo).ok());
-        let known = report.already.iter().filter_map(|known| BlobHash::from_hex(&known.hash));
+        let known = report.already.iter().map(|known| known.hash.0);
         let shown: Vec<BlobHash> = known.chain(unedited.map(|photo| photo.image.hash)).collect();
 
         let image = report.made.pop().or_else(|| entries_of(node, album, &shown).pop());
         let image = image.ok_or_else(|| filters::FilterError::Cancelled.failure())?;
 
         // The recipe starts from the original, also if a version was named.
-        let entry = BlobHash::from_hex(&image.hash).and_then(|file| album.images_of_blob(&file).pop());
+        let entry = album.images_of_blob(&image.hash).pop();
         let source = entry.and_then(|view| album.images_of_blob(&view.image.version?.source).pop());
         let source =
             source.map(|view| view.name).or(report.remarks.unedited.first().cloned()).unwrap_or(name);

@@ -79,7 +79,7 @@ impl<'a> Planner<'a> {
                 report.already.push(KnownVersion {
                     source: photo.name,
                     name: base.name,
-                    hash: base.image.hash.hex(),
+                    hash: base.image.hash.into(),
                 });
             } else {
                 match self.job(&photo, base) {
