@@ -22,7 +22,7 @@ use super::second_reading::run_typed_task;
 use super::service::offer;
 use super::{CANCELLED, Invocation, block_on, report_failure};
 use cli::DoorTask;
-use cli::api::{AddLibrary, Code, ContactSheet, Failure, Invite, InviteBack, Request, Result, Sync};
+use cli::api::{AddLibrary, Code, Failure, Invite, InviteBack, Request, Result, Sync};
 use cli::control::{Control, MAYBE_DONE_HINT};
 use cli::host::{Host, LOCK_WAIT};
 use cli::ui::Ui;

@@ -8,14 +8,11 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | bottom: the core | `prelude`, `struct_fields`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `arrivals`, `edits`, `changes`, `control`, `page` |
+//! | bottom: the core | `prelude`, `command`, `reveals`, `arguments`, `printing`, `settings`, `progress`, `rights`, `selection`, `arrivals`, `edits`, `changes`, `control`, `page` |
 //! | on the core | `common`, `outsiders`, `entrances`, `admission` |
 
 #![allow(missing_docs, reason = "only our programs use it; a clear name needs no comment")]
 #![cfg_attr(test, allow(clippy::unwrap_used))]
-
-// The derive of `short-derive` names this crate, here too.
-extern crate self as commands_core;
 
 pub mod admission;
 pub mod arguments;
@@ -35,4 +32,3 @@ pub mod reveals;
 pub mod rights;
 pub mod selection;
 pub mod settings;
-pub mod struct_fields;

@@ -16,11 +16,8 @@ pub use node::images::view::{ImageEntry, Rating, image_named};
 pub use node::run::{Durable, Handle, Node, Origin, Snapshot, Wish, clock_ms, rfc3339};
 pub use node::storage::blobs::blocking;
 pub use node::{ProgressSender, discovery::central};
-pub use serde::Serialize;
+pub use serde::{Deserialize, Serialize};
 pub use terminal::did_you_mean;
-// The trait is serde's, and the derive of the same name is ours.
-pub use serde::de::Deserialize;
-pub use short_derive::Deserialize;
 pub use terminal::table::{lay_out_rows, left, right, sentence};
 pub use terminal::{
     Paint, as_argument, clean, clean_advice, human, quote_if_needed, shorten, shorten_advice,

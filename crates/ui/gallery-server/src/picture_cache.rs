@@ -35,7 +35,7 @@ impl Cache {
         let picture = self.pictures.get_mut(key)?;
         self.use_count += 1;
         self.by_last_use.remove(&picture.last_use);
-        self.by_last_use.insert(self.use_count, key.clone());
+        self.by_last_use.insert(self.use_count, *key);
         picture.last_use = self.use_count;
         Some(picture.jpeg.clone())
     }
@@ -66,7 +66,7 @@ impl Cache {
         }
         self.use_count += 1;
         self.bytes += jpeg.len();
-        self.by_last_use.insert(self.use_count, key.clone());
+        self.by_last_use.insert(self.use_count, key);
         self.pictures.insert(key, CachedPicture { last_use: self.use_count, jpeg });
         while self.bytes > bytes_max
             && let Some((_, oldest)) = self.by_last_use.pop_first()

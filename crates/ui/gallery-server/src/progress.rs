@@ -14,7 +14,7 @@ use tokio_util::sync::CancellationToken;
 
 use super::node_connection::NodeConnection;
 use super::responses::{Answer, failure_line, failure_response, line_response, reply_line, response};
-use cli::api::{Code, Command, Detail, Failure, Progress, Reply, ReplyType, Result};
+use cli::api::{Code, Detail, Failure, Progress, Reply, ReplyType, Result};
 use cli::ui::json;
 
 /// How many lines of progress are kept for a browser that reads slowly.

@@ -6,7 +6,7 @@
 use crate::stored_files::PathHash;
 use axum::Extension;
 use axum::extract::rejection::QueryRejection;
-use axum::extract::{Path, Query, State};
+use axum::extract::{Query, State};
 use cli::api::Command as _;
 use node::ids::AlbumLabel;
 use serde::{Deserialize, Serialize};

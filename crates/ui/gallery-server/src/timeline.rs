@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::stored_files::PathHash;
 use axum::extract::rejection::QueryRejection;
-use axum::extract::{FromRequestParts, Path, Query, State};
+use axum::extract::{FromRequestParts, Query, State};
 use axum::http::request::Parts;
 use node::ids::AlbumLabel;
 use serde::Deserialize;

@@ -246,7 +246,7 @@ fn to_photo(entry: ImageEntry, is_stacked: bool) -> Photo {
         stack.as_ref().map_or(0, |place| place.beneath.versions + place.beneath.raws + place.beneath.films);
     let (shown_hash, turn) = match stack.and_then(|place| place.shows) {
         Some(version) => (version.hash, version.turn),
-        None => (entry.hash.clone(), entry.turn),
+        None => (entry.hash, entry.turn),
     };
 
     let kind = match entry.media.as_deref() {

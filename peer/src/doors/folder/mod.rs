@@ -31,7 +31,6 @@ use cli::api::{Failure, FindWatchedAlbum, Result, WatchedAlbum, WatchedFolder};
 use cli::control::Control;
 use cli::host::run_blocking;
 use cli::ui::Ui;
-use crdt::id::AlbumId;
 use node::health::jobs::JobKind;
 
 /// The time between two looks while pictures are arriving.

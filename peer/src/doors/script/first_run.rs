@@ -57,7 +57,7 @@ pub(crate) async fn wait_for_members(control: &Control, ui: &Ui) -> Result<()> {
         tokio::time::sleep(PAUSE).await;
 
         let members = read_members().await?.members;
-        met.extend(members.iter().filter(|member| member.online).map(|member| member.user_id.clone()));
+        met.extend(members.iter().filter(|member| member.online).map(|member| member.user_id));
         let has_met_all = members.iter().all(|member| met.contains(&member.user_id));
 
         let sync = Sync { timeout_ms: SYNC_MS, quiet: true, one_copy: false }.in_current_album();

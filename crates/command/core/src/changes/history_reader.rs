@@ -230,7 +230,7 @@ impl<'a> HistoryReader<'a> {
                 Effect::Rated { name, hash, .. } => rated_files.push((hash.0, name)),
                 Effect::Purged(names) | Effect::CalledBack(names) => {
                     let images = names.images.iter_mut();
-                    rated_files.extend(images.filter_map(|it| Some((it.hash.0, &mut it.name))));
+                    rated_files.extend(images.map(|it| (it.hash.0, &mut it.name)));
                 }
                 // The name that an image has now may be a later one.
                 Effect::Noted(notes) if notes.field == crdt::note::Field::Name => {

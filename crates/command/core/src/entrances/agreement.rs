@@ -97,7 +97,7 @@ pub fn upload_audience_text(feed: Feed, node: &Node, album: &Album) -> Option<St
 }
 
 /// Those who may see what a feed sends.
-#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Eq, Serialize, Deserialize)]
 #[serde(from = "Vec<String>", into = "Vec<String>")]
 pub struct Agreement(BTreeSet<Recipient>);
 

@@ -26,7 +26,7 @@ pub async fn catch_up(node: &Handle, folder: &GalleryFolder) -> Result<()> {
         guests
     };
     for guest in node.with(find_finished).await? {
-        let Some(album) = guest.announced_in.clone() else { continue };
+        let Some(album) = guest.announced_in else { continue };
 
         // The link is closed before anybody is told so.
         if guest.album.is_some() {

@@ -94,7 +94,7 @@ impl Televisions {
     /// The id of the album for which a TV is awaited now.
     pub fn invited_album(&self, now: u64) -> Option<Hex<AlbumId>> {
         let invitation = self.invitation.as_ref().filter(|invitation| now < invitation.until)?;
-        invitation.album.clone()
+        invitation.album
     }
 
     /// The digits that the TV with this secret has to show.

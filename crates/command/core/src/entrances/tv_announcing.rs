@@ -10,8 +10,7 @@ use crate::prelude::*;
 /// Tells the members of a new TV. If that fails, the TV ends.
 pub async fn announce(node: &Handle, tv: &Television) -> Result<()> {
     let Television { id, album, made, until, .. } = tv.clone();
-    let announcement =
-        Announcement { album: album.clone(), id: id.clone(), made, terms: Terms::Tv { until } };
+    let announcement = Announcement { album, id: id.clone(), made, terms: Terms::Tv { until } };
 
     if let Err(failure) = announcement.write(node).await {
         end(node, id).await?;

@@ -87,9 +87,8 @@ impl FolderFeed {
         let running = node.with(find_running).await?;
 
         let keep_used = move || {
-            feeds.retain(|feed| {
-                running.contains(&(feed.folder.clone(), feed.album.clone())) || feed.is_in_settings()
-            });
+            feeds
+                .retain(|feed| running.contains(&(feed.folder.clone(), feed.album)) || feed.is_in_settings());
             feeds
         };
         Ok(blocking(keep_used).await)

@@ -33,7 +33,7 @@ impl SharedNames {
         let names: Vec<String> = typed.names.iter().map(|name| name.nfc().collect()).collect();
 
         let TypedNames { among, are_for_deletion, .. } = typed;
-        (!names.is_empty()).then(|| SharedNames { album, names, among, are_for_deletion })
+        (!names.is_empty()).then_some(SharedNames { album, names, among, are_for_deletion })
     }
 
     /// Fails with `ambiguous` if several images have one of the names. What is wrong with the album is for the request itself to say.

@@ -103,7 +103,7 @@ async fn albums_of_moved_photos(
         ending.eq_ignore_ascii_case("mov") || ending.eq_ignore_ascii_case("mp4")
     };
     let films: Vec<StagedFile> = request.files.iter().filter(is_film).cloned().collect();
-    let maker = request.maker.clone();
+    let maker = request.maker;
 
     let find = move |node: &mut Node| {
         let own_album = album_here(node, id)?;
@@ -195,7 +195,7 @@ impl Command for AddReceived {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let strip_gps = call.node.strip_gps.is_on().await;
         let album = self.album;
-        let maker = self.maker.clone();
+        let maker = self.maker;
         let id = call.node.with(move |node| shared_album(node, album, maker).map(Album::id)).await??;
 
         // The gate would hold the files back too, but only after their places have been noted.

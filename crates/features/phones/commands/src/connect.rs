@@ -110,7 +110,7 @@ fn new_password() -> String {
 /// Ids of the albums that phones were connected to, the newest last. Older programs noted them only in the connections.
 fn albums_of_phones(record: &Record) -> Vec<Hex<AlbumId>> {
     let phones = record.connections.iter().filter(|connection| connection.kind == ConnectionKind::Phone);
-    let mut albums: Vec<Hex<AlbumId>> = phones.filter_map(|phone| phone.album.clone()).collect();
+    let mut albums: Vec<Hex<AlbumId>> = phones.filter_map(|phone| phone.album).collect();
     albums.retain(|album| !record.phone_albums.contains(album));
     albums.extend(record.phone_albums.iter().cloned());
     albums
@@ -183,11 +183,11 @@ async fn private_album(
     };
     let (private, name, current) = node.with(choose).await?;
     if let Some(id) = private {
-        set_up_for_phones(node, id.clone(), AlbumPast::Unknown).await?;
+        set_up_for_phones(node, id, AlbumPast::Unknown).await?;
         return Ok(id);
     }
     let made = Box::pin(CreateAlbum::new(name).run(Call::of_home(node, progress_sender))).await?;
-    set_up_for_phones(node, made.album_id.clone(), AlbumPast::Empty).await?;
+    set_up_for_phones(node, made.album_id, AlbumPast::Empty).await?;
     node.with(move |node| node.set_current(current.or(node.current_album))).await?;
     Ok(made.album_id)
 }
@@ -236,15 +236,14 @@ impl Command for Connect {
         if let Some(album) = &album {
             // A yes to what other computers may have done ends with this note, so it is written first.
             if is_phone {
-                set_up_for_phones(call.node, album.clone(), AlbumPast::Unknown).await?;
+                set_up_for_phones(call.node, *album, AlbumPast::Unknown).await?;
             }
-            agreement = everybody_in(call.node, album.clone()).await?;
+            agreement = everybody_in(call.node, *album).await?;
         } else if is_phone && !is_renewed {
             let folder = folder_of(call.node).await?;
             let record = blocking(move || folder.read()).await?;
             former_albums = albums_of_phones(&record);
-            let chosen =
-                private_album(call.node, maker.clone(), former_albums.clone(), call.progress).await?;
+            let chosen = private_album(call.node, maker, former_albums.clone(), call.progress).await?;
 
             // An album that takes the place of earlier ones keeps out what was removed there, for its later phones too.
             former_albums.retain(|id| *id != chosen);
@@ -279,7 +278,7 @@ impl Command for Connect {
 
             if let Some(album) = album.as_ref().filter(|_| is_phone && agreement.is_empty()) {
                 record.phone_albums.retain(|other| other != album);
-                record.phone_albums.push(album.clone());
+                record.phone_albums.push(*album);
                 record.phone_albums.drain(..record.phone_albums.len().saturating_sub(PHONE_ALBUMS_MAX));
             }
             let connection = DavConnection {

@@ -159,7 +159,7 @@ async fn agree_to_everybody(node: &Handle, id: String) -> Result<Agreement> {
     };
 
     if kind == ConnectionKind::Phone {
-        set_up_for_phones(node, album.clone(), AlbumPast::Unknown).await?;
+        set_up_for_phones(node, album, AlbumPast::Unknown).await?;
     }
     crate::feeders::everybody_in(node, album).await
 }
@@ -220,7 +220,7 @@ impl ConnectionEntry {
             kind: connection.kind,
             label: connection.label.clone(),
             album: connection.album.map(|id| human::short_id(&id.hex())),
-            album_id: connection.album.clone(),
+            album_id: connection.album,
             audience: None,
             further: FurtherAudience::default(),
             members: 0,

@@ -48,7 +48,7 @@ impl PhoneWarning {
             let (album, list) = feeders.find(label, node).await.ok()?;
             let text = Feeders::warning(&list);
 
-            let audience_before = everybody_in(node, album.clone()).await.ok()?;
+            let audience_before = everybody_in(node, album).await.ok()?;
             let connections = list.connections.into_iter().map(|entry| entry.id);
             let feeds = connections.chain(list.watched_folders.into_iter().map(|entry| entry.id)).collect();
             let sharing = Some(FedAlbum { album, feeds, audience_before, was_asked: text.is_some() });
@@ -84,7 +84,7 @@ impl FedAlbum {
             return note_sharing(node, self.album, Agreement::default()).await;
         }
 
-        let audience_now = everybody_in(node, self.album.clone()).await?;
+        let audience_now = everybody_in(node, self.album).await?;
         let newcomers = audience_now.newcomers_since(&self.audience_before);
         note_sharing(node, self.album, newcomers.clone()).await?;
 

@@ -67,7 +67,7 @@ async fn follow(node: Handle, files: LinkFiles) {
         answers.keep_running(&node, &files, &link);
 
         // New credentials or a successor album are tried at once, however long the pause has become.
-        let place = (link.place.clone(), link.album.clone());
+        let place = (link.place.clone(), link.album);
         if known_place.replace(place.clone()).is_some_and(|before| before != place) {
             schedule = Schedule::default();
         }

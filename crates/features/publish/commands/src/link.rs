@@ -108,7 +108,7 @@ impl Link {
     pub(crate) fn announcement(&self) -> Announcement {
         let host = self.address.split('/').nth(2).map(str::to_owned);
         let terms = Terms::Published { host, extent: self.extent() };
-        Announcement { album: self.album.clone(), id: self.id.clone(), made: self.made, terms }
+        Announcement { album: self.album, id: self.id.clone(), made: self.made, terms }
     }
 
     /// Takes what the user has changed in a copy of this link, and keeps what other work may have noted since the copy was made.
@@ -120,7 +120,7 @@ impl Link {
         };
 
         *self = Link {
-            album: self.album.clone(),
+            album: self.album,
             place: self.place.clone(),
             is_ended: self.is_ended,
             opens_by_folder: self.opens_by_folder,

@@ -277,7 +277,7 @@ impl Command for Publications {
 /// Asks the machine of a link to end it. Returns the link as it is listed from now on.
 async fn end_elsewhere(node: &Handle, told: Publication, forgets: bool) -> Result<Option<Publication>> {
     let retraction = if forgets { Retraction::Everything } else { Retraction::Permit };
-    retract(node, told.album_id.clone(), told.id.clone(), retraction).await?;
+    retract(node, told.album_id, told.id.clone(), retraction).await?;
 
     node.with(move |node| {
         let album = node.album(Some(&told.album_id.hex())).ok()?;
@@ -332,7 +332,7 @@ impl PublishedLink {
             id: link.id.clone(),
             url: link.url(),
             album,
-            album_id: link.album.clone(),
+            album_id: link.album,
             label: link.label.clone(),
             place: link.place.address.to_string(),
             has_password: link.keys.has_password(),

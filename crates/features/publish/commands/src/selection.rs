@@ -25,7 +25,7 @@ pub(super) async fn add_missing_keys(node: &Handle, files: &LinkFiles, link: &mu
         return Ok(());
     }
 
-    let album = link.album.clone();
+    let album = link.album;
     let select = link.select.clone();
     let look_up = move |node: &Snapshot| {
         node.album(Some(&album.hex())).ok().map(|album| keys_of_people(album, &select))

@@ -100,7 +100,7 @@ pub(super) async fn update(
 
 pub(super) async fn forget(node: &Handle, link: &Link, files: &LinkFiles, turn: &Turn) -> Result<()> {
     // Who has lost the album cannot tell its members any more.
-    let _ = retract(node, link.album.clone(), link.id.clone(), Retraction::Confirmation).await;
+    let _ = retract(node, link.album, link.id.clone(), Retraction::Confirmation).await;
     files.remove(turn).await
 }
 

@@ -48,7 +48,7 @@ pub(super) async fn standing(node: &Handle, link: &Link) -> Result<Option<(Album
     if link.is_over() {
         return Ok(None);
     }
-    let (id, album, maker) = (link.id.clone(), link.album.clone(), link.maker.clone());
+    let (id, album, maker) = (link.id.clone(), link.album, link.maker);
     let link_changes = link.changes.made;
     node.with(move |node| match shared_album(node, album, maker) {
         Ok(album) => {

@@ -10,7 +10,7 @@ use messages::Progress;
 use node::custody::Custody;
 use node::health::jobs::{JobKind, JobState};
 use node::images::view::Losses;
-use node::loading::{AlbumUse, OneAlbum};
+use node::loading::AlbumUse;
 use node::storage::delivery::{self, Arrived, Delivery, ImageFilter};
 use tokio::time::{Instant, sleep};
 use vault_sync::{VaultState, VaultStatus};

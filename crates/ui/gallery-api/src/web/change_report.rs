@@ -142,7 +142,7 @@ impl ChangeReport {
 }
 
 fn page_images<'a>(images: impl Iterator<Item = (&'a Hex<BlobHash>, &'a String)>) -> Vec<PageImage> {
-    images.map(|(hash, name)| PageImage { hash: hash.clone(), name: name.clone() }).collect()
+    images.map(|(hash, name)| PageImage { hash: *hash, name: name.clone() }).collect()
 }
 
 impl Show for ChangeReport {

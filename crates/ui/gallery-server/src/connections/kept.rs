@@ -19,8 +19,8 @@ pub(super) async fn review(node: &NodeConnection, connection: &DavConnection, tr
 
     for files in kept.chunks(FILES_MAX).map(<[_]>::to_vec) {
         let request = ReviewKept {
-            album: connection.album.clone().unwrap_or_default(),
-            maker: connection.maker.clone(),
+            album: connection.album.unwrap_or_default(),
+            maker: connection.maker,
             former_albums: connection.former_albums.clone(),
             files: files.clone(),
         };

@@ -72,12 +72,12 @@ async fn send_from_disk(file: Arc<File>, range: Range<u64>, output: Output) -> R
 impl Library<'_> {
     /// The album that has a file which this connection has sent. It may have been moved out of the connection's own.
     async fn album_with(&self, hash: Hex<BlobHash>) -> Hex<AlbumId> {
-        let own = self.connection.album.clone().unwrap_or_default();
+        let own = self.connection.album.unwrap_or_default();
         if find_in_album(self.node, &own.hex(), hash).await.is_ok() {
             return own;
         }
 
-        let request = FindMoved { maker: self.connection.maker.clone(), hash, or_removed: false };
+        let request = FindMoved { maker: self.connection.maker, hash, or_removed: false };
         let reply = self.node.ask(request).await;
         reply.map_or(own, |found| found.album_id)
     }
@@ -95,8 +95,7 @@ impl Library<'_> {
 
 impl dav::Library for Library<'_> {
     fn require_open(&self) -> Pending<'_, ()> {
-        let (album, maker) =
-            (self.connection.album.clone().unwrap_or_default(), self.connection.maker.clone());
+        let (album, maker) = (self.connection.album.unwrap_or_default(), self.connection.maker);
         Box::pin(async move {
             self.node
                 .ask(AdmitGuest { album, maker, ..AdmitGuest::default() })
@@ -108,8 +107,7 @@ impl dav::Library for Library<'_> {
 
     fn list<'a>(&'a self, path: &'a [String]) -> Pending<'a, Arc<[Resource]>> {
         Box::pin(async {
-            let folder =
-                AlbumFolder { maker: self.connection.maker.clone(), path: path.to_vec(), is_deep: false };
+            let folder = AlbumFolder { maker: self.connection.maker, path: path.to_vec(), is_deep: false };
             let mut listings = self.listings.0.lock().await;
             listings.retain(|listing| listing.made.elapsed() < LISTING_LIFE);
             if let Some(listing) = listings.iter().find(|listing| listing.folder == folder) {

@@ -7,7 +7,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::{Duration, Instant};
 
-use cli::api::Command as _;
 use dav::{Closing, Refusal, Tree};
 use tokio::sync::Mutex;
 use tokio_util::sync::CancellationToken;
@@ -240,7 +239,7 @@ impl Trees {
         let album = connection.album.ok_or_else(|| Refusal::unavailable(ALBUM_CLOSED))?;
         let request = AddReceived {
             album,
-            maker: connection.maker.clone(),
+            maker: connection.maker,
             folder: batch.folder().to_owned(),
             files: batch.files.clone(),
             label: connection.label.clone(),

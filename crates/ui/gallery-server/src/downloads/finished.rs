@@ -30,7 +30,7 @@ impl Download {
         done: Option<Hex<BlobHash>>,
     ) -> Result<()> {
         let file = self.originals.files[index].clone();
-        gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }).await?;
+        gallery.node.ask(Borrow { hash: file.hash, name: file.name.clone(), done }).await?;
         let bytes = self.make(gallery, &file, file.size, &finishing).await?;
 
         self.originals.files[index].size = bytes.len() as u64;
@@ -53,12 +53,12 @@ impl Download {
         done: Option<Hex<BlobHash>>,
     ) -> Result<()> {
         let file = self.originals.files[index].clone();
-        gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }).await?;
+        gallery.node.ask(Borrow { hash: file.hash, name: file.name.clone(), done }).await?;
         let stored = find_in_album(&gallery.node, self.album_of(&file), file.hash).await?;
         let path = stored.path.ok_or_else(damaged_failure)?;
 
         let changes = run_blocking(move || purpose.changes_to(path.as_ref(), &words)).await?;
-        self.changes.insert(file.hash.clone(), changes.map_err(|failure| with_name(&file, failure))?);
+        self.changes.insert(file.hash, changes.map_err(|failure| with_name(&file, failure))?);
         Ok(())
     }
 

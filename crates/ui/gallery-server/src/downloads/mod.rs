@@ -217,7 +217,7 @@ impl Download {
             wish.number_files(&NamePattern::new(pattern)?, &mut originals.files);
         }
 
-        let hashes: Vec<Hex<BlobHash>> = originals.files.iter().map(|file| file.hash.clone()).collect();
+        let hashes: Vec<Hex<BlobHash>> = originals.files.iter().map(|file| file.hash).collect();
         let crcs = vec![OnceLock::new(); hashes.len()];
         let mut download = Download {
             album_id,
@@ -325,8 +325,8 @@ impl Download {
                 (!wanted(start, data_start - start).is_empty(), wanted(data_start, file.size));
             if self.crcs[index].get().is_none() && (has_header || needs_directory) || !data.is_empty() {
                 // A file that was fetched only for this download may be freed when the next one is needed.
-                let done = last_read.replace(file.hash.clone());
-                gallery.node.ask(Borrow { hash: file.hash.clone(), name: file.name.clone(), done }).await?;
+                let done = last_read.replace(file.hash);
+                gallery.node.ask(Borrow { hash: file.hash, name: file.name.clone(), done }).await?;
             }
             if has_header || needs_directory {
                 let header = archive::file_header(file, self.crc(gallery, index).await?);
@@ -406,7 +406,7 @@ impl DownloadRequest {
 /// Adds the files of another album, and returns the hashes of those that were new. Two albums may each have an `IMG_1.jpg`, and
 /// unpacking must not let one overwrite the other.
 fn add_with_free_names(files: &mut Vec<OriginalFile>, more: Vec<OriginalFile>) -> Vec<Hex<BlobHash>> {
-    let known: BTreeSet<Hex<BlobHash>> = files.iter().map(|file| file.hash.clone()).collect();
+    let known: BTreeSet<Hex<BlobHash>> = files.iter().map(|file| file.hash).collect();
     let mut taken: BTreeSet<String> = files.iter().map(|file| file.name.to_lowercase()).collect();
     let mut added = Vec::new();
 
@@ -420,7 +420,7 @@ fn add_with_free_names(files: &mut Vec<OriginalFile>, more: Vec<OriginalFile>) -
             file.name = format!("{stem} ({number}){extension}");
         }
 
-        added.push(file.hash.clone());
+        added.push(file.hash);
         files.push(file);
     }
     added

@@ -59,7 +59,7 @@ pub(super) async fn answer(
     if jobs.len() >= PLAYING_COPIES_WAITING_MAX && !jobs.contains_key(&film.hash) {
         return Err(Failure::new(Code::Busy, "too many videos are being prepared", "try again in a minute"));
     }
-    let job = jobs.entry(film.hash.clone()).or_insert_with(|| {
+    let job = jobs.entry(film.hash).or_insert_with(|| {
         platform::tasks::spawn(run_job(gallery.clone(), album.into(), film, kind));
         Job { state: Ok(Progress::new("waiting".to_owned(), 0, 0, "nothing")), asked_at: Instant::now() }
     });
@@ -105,7 +105,7 @@ async fn make_copy(
             stop.cancel();
         }
     };
-    let borrow = Borrow { hash: film.hash.clone(), name: film.name.clone(), done: None };
+    let borrow = Borrow { hash: film.hash, name: film.name.clone(), done: None };
     gallery.node.ask_with_progress(borrow, &stop, report_download).await?;
     let _turns = (copies.turn.lock().await, album_import::poster::Turn::wait().await);
     let (here, reporter) = (find_in_album(&gallery.node, album, film.hash).await?, gallery.clone());

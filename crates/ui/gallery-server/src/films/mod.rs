@@ -9,7 +9,7 @@ use std::sync::Arc;
 
 use crate::stored_files::PathHash;
 use axum::extract::rejection::QueryRejection;
-use axum::extract::{Path, Query, State};
+use axum::extract::{Query, State};
 use axum::http::request::Parts;
 use codec::UndecodedMedia;
 use crdt::id::BlobHash;

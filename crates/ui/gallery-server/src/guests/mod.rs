@@ -101,7 +101,7 @@ async fn answer(
     let is_about_image = hash.is_some();
     let question = AdmitGuest {
         album,
-        maker: guest.maker.clone(),
+        maker: guest.maker,
         grant: guest.grant(),
         hash,
         asks_only_words: WORDS_OF_IMAGE.iter().any(|begin| route.starts_with(begin)),

@@ -4,7 +4,7 @@ use crate::stored_files::PathHash;
 use crate::stored_files::not_in_album;
 use axum::Extension;
 use axum::body::{Body, to_bytes};
-use axum::extract::{Path, State};
+use axum::extract::State;
 use serde::Deserialize;
 use tokio::time::timeout;
 

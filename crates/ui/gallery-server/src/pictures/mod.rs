@@ -152,7 +152,7 @@ impl Pictures {
         image: &StoredFile,
         size: Size,
     ) -> Result<Jpeg> {
-        let key = (image.hash.clone(), size, image.turn);
+        let key = (image.hash, size, image.turn);
         if let Some(bytes) = self.cache.lock().get(&key) {
             return Ok(Jpeg { bytes, is_stand_in: false });
         }
@@ -239,7 +239,7 @@ impl Pictures {
         steps: TriedSteps,
     ) -> Result<(StoredFile, Recipe)> {
         cli::apply::check_recipe_form(&steps.recipe)?;
-        let hash = image.hash.clone();
+        let hash = image.hash;
         let request = PictureOf { hash, whole: false, steps: Some(steps) }.in_album(Some(album.into()));
         let shown: ShownImage = node.ask(request).await?;
 
@@ -352,6 +352,6 @@ async fn find_file(
     image: &StoredFile,
     whole: bool,
 ) -> Result<PictureFile> {
-    let request = PictureOf { hash: image.hash.clone(), whole, steps: None }.in_album(Some(album.into()));
+    let request = PictureOf { hash: image.hash, whole, steps: None }.in_album(Some(album.into()));
     Ok(node.ask(request).await?.image)
 }

@@ -100,7 +100,7 @@ async fn show_state(
         return Ok(plain_json(&state));
     };
 
-    let question = CheckTvAlbum { album: tv.album.clone(), maker: tv.maker.clone() };
+    let question = CheckTvAlbum { album: tv.album, maker: tv.maker };
     match gallery.node.ask(question).await {
         Ok(album) => state["album"] = json!({"id": tv.id, "name": album.name, "mark": album.mark}),
         Err(failure) if failure.code == Code::Denied => {}

@@ -4,7 +4,7 @@
 
 use std::ffi::OsString;
 
-use node::loading::{AlbumUse, OneAlbum};
+use node::loading::AlbumUse;
 use node::stacks::Reach;
 
 use crate::images::export_follow::{Followed, KEPT_REMARK, RECOVERED_REMARK, REMOVED_REMARK, WAITING_REMARK};

@@ -54,7 +54,7 @@ impl Typed for GetImages {
     }
 }
 
-#[derive(Debug, Clone, PartialEq, Serialize, serde::Deserialize)]
+#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Images<Entry = ImageEntry> {
     pub album: String,
     /// Oldest first, or as asked.

@@ -128,7 +128,7 @@ impl Command for RemoveImage {
 
         Ok(match removal.removed.split_first() {
             Some((RemovedEntry { name, hash }, with)) if is_single_name => {
-                let (name, hash, with) = (name.clone(), hash.clone(), with.to_vec());
+                let (name, hash, with) = (name.clone(), *hash, with.to_vec());
                 RemovedImage { album: removal.album, name, hash, with, left: removal.left }.into()
             }
             // The answer to a pattern is a list, also if it matches a single image.

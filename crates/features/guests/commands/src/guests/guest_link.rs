@@ -293,7 +293,7 @@ async fn announce(node: &Handle, album: Hex<AlbumId>, guest: Guest) -> Result<()
     let Guest { id, made, until, chosen, .. } = guest;
     let extent = if chosen.is_some() { Extent::ChosenPhotos } else { Extent::WholeAlbum };
     let terms = Terms::Guests { until, extent };
-    let announcement = Announcement { album: album.clone(), id: id.clone(), made, terms };
+    let announcement = Announcement { album, id: id.clone(), made, terms };
 
     match announcement.write(node).await {
         Ok(()) => change_guest(node, id, move |guest| guest.announced_in = Some(album)).await,

@@ -73,7 +73,7 @@ impl Command for GuestLinks {
             let tvs = record.televisions.live(clock_ms()).map(|tv| (&tv.id, tv.album, tv.maker));
             for (id, album_id, maker) in guests.chain(tvs) {
                 match shared_album(node, album_id, maker) {
-                    Ok(album) => drop(names.insert(album_id.clone(), album.name().to_owned())),
+                    Ok(album) => drop(names.insert(album_id, album.name().to_owned())),
                     Err(failure) if failure.code == Code::Denied => drop(lost.insert(id.clone())),
                     Err(_) => {}
                 }

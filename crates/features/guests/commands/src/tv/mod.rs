@@ -186,7 +186,7 @@ impl TvEntry {
             url: entrance_at(tv.address).origin(),
             machine: tv.machine.to_string(),
             album,
-            album_id: tv.album.clone(),
+            album_id: tv.album,
             label: tv.label.clone(),
             served,
             made: rfc3339(tv.made),

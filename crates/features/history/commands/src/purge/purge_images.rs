@@ -308,7 +308,7 @@ impl Command for Purge {
         // What cannot be deleted now expires within a week.
         let _ = blocking(move || blobs.remove_uploads_named(&names)).await;
 
-        let files = purged.purged.iter().filter_map(|image| Some((image.hash.0, image.size)));
+        let files = purged.purged.iter().map(|image| (image.hash.0, image.size));
         let files = files.collect();
         let features: Vec<_> = call.node.features.iter().collect();
         for feature in features {
@@ -369,7 +369,7 @@ async fn note_confirmed(
 
     for adder in adders {
         // Two files may have one name, which counts as confirmed only if both are.
-        let is_open = |image: &&PurgedImage| !confirmed.contains(&(adder.user.clone(), image.hash.clone()));
+        let is_open = |image: &&PurgedImage| !confirmed.contains(&(adder.user.clone(), image.hash));
         let open_names: BTreeSet<&String> = images.iter().filter(is_open).map(|image| &image.name).collect();
 
         adder.confirmed = adder.images.iter().filter(|name| !open_names.contains(name)).cloned().collect();

@@ -2,7 +2,7 @@
 //!
 //! Effects of `chat`: none.
 
-use node::loading::{AlbumUse, OneAlbum};
+use node::loading::AlbumUse;
 
 use crate::people::remove_chat::OwnLines;
 use commands_core::arguments::when;

@@ -211,8 +211,8 @@ pub(crate) async fn close(node: &Handle, files: &LinkFiles, link: &Link, doubts:
     let _turn = files.wait_for_lock(LOCK).await?;
     let Some(ledger) = read_ledger(files).await? else { return Ok(()) };
 
-    let album = link.album.clone();
-    let maker = link.maker.clone();
+    let album = link.album;
+    let maker = link.maker;
     let right = node.with(move |node| shared_album(node, album, maker).map(drop)).await?;
 
     let recipient = AlbumOfLink::new(node, files, link).await?;

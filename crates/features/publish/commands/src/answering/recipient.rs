@@ -196,7 +196,7 @@ impl AlbumOfLink {
 
         let speaker = Speaker {
             link: self.link.id.clone(),
-            maker: self.link.maker.clone(),
+            maker: self.link.maker,
             browser: self.browser_of(&sender),
             now: stored_ms.unwrap_or(u64::MAX).min(clock_ms()),
         };

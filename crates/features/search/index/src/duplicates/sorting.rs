@@ -38,7 +38,7 @@ pub(super) async fn sort(
     let total = crowds.iter().map(|crowd| crowd.len() as u64).sum();
     let files: Vec<_> = crowds.iter().flatten().map(|it| it.0.file).collect();
     let _ = progress.try_send(Progress::new("comparing", 0, total, "images"));
-    crate::index::update_files_in(handle, &scope, Kind::Camera, &files).await?;
+    crate::index::update_files_in(handle, scope, Kind::Camera, &files).await?;
     let index = index::of(handle);
     let rows = blocking(move || index.cameras.get(&files)).await;
     for ((candidate, _), row) in crowds.iter_mut().flatten().zip(rows) {

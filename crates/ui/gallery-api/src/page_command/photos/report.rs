@@ -85,7 +85,7 @@ impl ChangedPhotos {
             if self.counted.is_empty() {
                 self.first_name.clone_from(name);
             }
-            new_count += u64::from(self.counted.entry(hash.clone()).or_default().insert(album));
+            new_count += u64::from(self.counted.entry(*hash).or_default().insert(album));
         }
         self.done = self.counted.len() as u64;
         if let Some(listed) = self.in_album(album) {

@@ -49,7 +49,7 @@ impl Command for ListFinished {
         let mut stored = originals.run(call.clone()).await?;
 
         let sizes: BTreeMap<BlobHash, u64> =
-            stored.files.drain(..).filter_map(|file| Some((file.hash.0, file.size))).collect();
+            stored.files.drain(..).map(|file| (file.hash.0, file.size)).collect();
         let pictures: Vec<BlobHash> = sizes.keys().copied().collect();
         let list = move |node: &Snapshot| {
             let album = node.album(label.as_deref())?;

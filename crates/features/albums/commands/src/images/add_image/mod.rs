@@ -25,7 +25,7 @@ use std::ffi::OsString;
 use album_import::library::SentFolders;
 use album_import::{CheckedFile, EXCLUDED, Exclusions, FoundPath, Import, ImportedFile};
 use crdt::fact::Image;
-use node::loading::{AlbumUse, OneAlbum};
+use node::loading::AlbumUse;
 
 use self::admitting::Admitting;
 pub use self::classic::{AddClassic, AddClassics};

@@ -21,7 +21,7 @@ impl AddedImages {
         album: AlbumId,
         progress_sender: &ProgressSender,
     ) {
-        let known = self.already.iter().filter_map(|known| Some((known.hash.0, &known.name)));
+        let known = self.already.iter().map(|known| (known.hash.0, &known.name));
         let names: BTreeMap<BlobHash, &String> = known.collect();
         let failures = tokio::select! {
             failures = late::make_now(node, album, names.keys().copied().collect()) => failures,

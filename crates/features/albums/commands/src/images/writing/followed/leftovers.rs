@@ -69,7 +69,7 @@ impl Cleared {
 impl FollowedFolder {
     pub(crate) fn leftovers(&self, wanted: &[ImageToWrite]) -> Vec<Leftover> {
         let wanted: BTreeSet<_> = wanted.iter().map(|image| (&image.file.name, image.hash)).collect();
-        let all = self.ledger.files.iter().filter_map(|(name, entry)| Some((name, entry.hash.0)));
+        let all = self.ledger.files.iter().map(|(name, entry)| (name, entry.hash.0));
         all.filter(|file| !wanted.contains(file))
             .map(|(name, hash)| Leftover { name: name.clone(), hash })
             .collect()
@@ -179,7 +179,7 @@ impl FollowedFolder {
     /// Moves files out of `removed/` to where the album wants their bytes.
     fn take_back(&mut self, blobs: &Blobs, wanted: &[ImageToWrite], cleared: &mut Cleared) {
         let mut names_by_hash: BTreeMap<Hex<BlobHash>, String> =
-            self.ledger.removed.iter().map(|(name, hash)| (hash.clone(), name.clone())).collect();
+            self.ledger.removed.iter().map(|(name, hash)| (*hash, name.clone())).collect();
 
         for image in wanted {
             let hash = Hex(image.hash);
@@ -193,7 +193,7 @@ impl FollowedFolder {
                 // Whoever has changed it owns it now.
                 Ok(false) => {}
                 Ok(true) if make_folder_of(&to).and_then(|()| move_without_replacing(&from, &to)).is_ok() => {
-                    let entry = Entry { hash: hash.clone(), origin: Origin::Written, stamp: Stamp::of(&to) };
+                    let entry = Entry { hash, origin: Origin::Written, stamp: Stamp::of(&to) };
                     self.ledger.files.insert(image.file.name.clone(), entry);
                     self.clear_around(&from, &image.hash);
                     cleared.moved.push(image.file.name.clone());
