@@ -27,9 +27,9 @@ case "${1:-}" in
   python)
     needs ruff
     needs mypy
-    files '*.py' | xargs -r ruff check --quiet --no-cache --extend-select ANN
+    files '*.py' | xargs -r ruff check --quiet --no-cache
     files '*.py' | { grep -v -e /tests/ -e lint/texts.js || true; } |
-      xargs -r mypy --cache-dir /dev/null --ignore-missing-imports --follow-imports silent
+      xargs -r mypy --cache-dir /dev/null
     ;;
   javascript)
     tools=scripts/lint/node_modules/.bin
@@ -39,13 +39,11 @@ case "${1:-}" in
     files '*.js' | xargs "$tools/eslint" --config scripts/lint/eslint.config.js --max-warnings 0
     node scripts/lint/texts.js
     python3 scripts/lint/reply_types.py >crates/ui/gallery-page/replies.ts
-    # tsc also reads the older files that new ones import; what it says of those is dropped. It has no types for what node runs.
-    complaints="$(files '*.js' | grep -v -e /tests/ -e lint/texts.js -e /assets/tv/ |
-      xargs "$tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2022 --module preserve |
-      grep -v '^ ' | grep -vFf scripts/lint/unlinted.txt || true)"
+    # tsc also reads the older files; what it says of those is dropped.
+    complaints="$("$tsc" --project tsconfig.json | grep -v '^ ' | grep -vFf scripts/lint/unlinted.txt || true)"
     [ -z "$complaints" ] || { echo "$complaints"; exit 1; }
     # The page of a television may use only the library of ES5.
-    "$tsc" --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2015 --lib es5,dom crates/ui/gallery-page/assets/tv/*.js
+    "$tsc" --ignoreConfig --allowJs --checkJs --strict --noEmit --skipLibCheck --target es2015 --lib es5,dom crates/ui/gallery-page/assets/tv/*.js
     ;;
   workflows)
     needs actionlint

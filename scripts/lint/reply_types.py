@@ -30,7 +30,7 @@ KNOWN |= {"into", "try_from"}
 # These belong to a field that is never written.
 KNOWN |= {"skip_deserializing", "serialize_with"}
 STANDARD = {
-    "String|str|PathBuf|SocketAddr|IpAddr": "string",
+    "String|str|PathBuf|SocketAddr|IpAddr|AlbumLabel": "string",
     r"[uif](\d+|size)": "number",
     "bool": "boolean",
     "T": "T",
@@ -53,7 +53,8 @@ class Definition(NamedTuple):
 
     def nearness(self, user: Path) -> tuple[bool, bool, bool, int, bool]:
         """Decides between namesakes. Of an import, only the name of the crate is read."""
-        crate = self.file.parts[self.file.parts.index("src") - 1]
+        manifest = Path(*self.file.parts[: self.file.parts.index("src")], "Cargo.toml").read_text("utf-8")
+        crate = re.findall(r'^name = "(.*)"', manifest, re.MULTILINE)[0].replace("-", "_")
         is_imported = re.search(rf"^use {crate}::[^;]*\b{self.name}\b", user.read_text("utf-8"), re.MULTILINE) is not None
         shared_path = os.path.commonpath([self.file, user])
         return self.file == user, is_imported, self.visibility == "pub ", len(shared_path), crate in ("messages", "node")
@@ -61,7 +62,7 @@ class Definition(NamedTuple):
 
 def serde_of(attributes: str) -> dict[str, str]:
     options = dict(re.findall(r'(\w+)(?: = "([^"]*)")?', " ".join(re.findall(r"#\[serde\(([^)]*)\)", attributes))))
-    if options.keys() - KNOWN:
+    if options.keys() - KNOWN and options != {"with": "node::ids::or_empty"}:
         sys.exit(f"{__file__} does not know {attributes}")
     return options
 
@@ -112,6 +113,8 @@ class Types:
         if rust.startswith("{"):
             return self.of_fields(rust, None, file)
         [(name, arguments)] = re.findall(r"^(?:&'\w+ )?(?:\w+::)*(\w+)(.*)", rust, re.DOTALL)
+        if name == "Hex":
+            return "string"
         given = [self.of(item, file) for item in items_of(arguments) if not item.startswith("'")]
         for pattern, form in STANDARD.items():
             if re.fullmatch(pattern, name):
@@ -125,7 +128,8 @@ class Types:
     def of_fields(self, body: str, case: str | None, file: Path) -> str:
         fields, flattened = [], []
         for options, key, rust in members_of(body, case):
-            value = self.of(rust, file)
+            # An optional id is written as an empty text if there is none.
+            value = "string" if options.get("with") == "node::ids::or_empty" else self.of(rust, file)
             if "flatten" in options:
                 flattened.append(re.sub(r"(.*) \| null$", r"Partial<\1>", value))
             elif "skip_serializing_if" in options:
