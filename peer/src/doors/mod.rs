@@ -74,9 +74,11 @@ mod watching;
 /// The exit code after Ctrl-C, as shells have it: 128 and the number of the signal, 2.
 const CANCELLED: u8 = 130;
 
-/// What one `-v` logs: our own crates, but no library. `commands` stands for all names that begin so.
-const OWN_LOGS: &str =
-    "central=info,commands=info,household=info,net=info,node=info,peer=info,store=info,web=info";
+/// What one `-v` logs: those of our own crates that write to the log, but no library. Each stands for all names that begin so.
+const OWN_LOGS: [&str; 16] = [
+    "album", "backup", "central", "cli", "editing", "gallery", "household", "net", "node", "peer", "publish",
+    "search", "status", "store", "succession", "vault",
+];
 
 /// Twice the usual size. Without optimisation, each request that carries out another one takes several hundred kilobytes of stack.
 const THREAD_STACK_BYTES: usize = 4 << 20;
@@ -277,7 +279,10 @@ fn start_logging(verbosity: u8, default_filter: Option<&str>) {
             Some(filter) => filter.to_owned(),
             None => return,
         },
-        (None, 1) => format!("{},{OWN_LOGS}", default_filter.unwrap_or("off")),
+        (None, 1) => {
+            let own_logs = OWN_LOGS.map(|name| format!("{name}=info"));
+            format!("{},{}", default_filter.unwrap_or("off"), own_logs.join(","))
+        }
         (None, _) => "debug".to_owned(),
     };
     let _ = tracing_subscriber::fmt()
