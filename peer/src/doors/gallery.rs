@@ -1,4 +1,4 @@
-//! `calotype gallery`: starts the web server of the crate `web`.
+//! `calotype gallery`: starts the web server of the crate `gallery-server`.
 
 use cli::api::Result;
 use cli::control::Control;

@@ -253,9 +253,10 @@ fn editing_commands(folder: &Path, found: &mut BTreeSet<String>) {
 #[test]
 fn every_editing_command_is_in_the_table() {
     let mut editing = BTreeSet::new();
-    for name in ["albums", "editing", "members", "sharing", "upkeep", "gallery"] {
-        editing_commands(Path::new(&format!("../crates/commands-{name}/src")), &mut editing);
+    for feature in std::fs::read_dir("../crates/features").unwrap() {
+        editing_commands(&feature.unwrap().path().join("commands/src"), &mut editing);
     }
+    editing_commands(Path::new("../crates/ui/gallery-api/src"), &mut editing);
 
     let (rows, left_out) = read_table();
     let listed: BTreeSet<String> = rows.into_iter().map(|row| row.command).chain(left_out).collect();

@@ -17,8 +17,10 @@ fn checked_folders() -> Vec<String> {
 }
 
 /// Which files may make which call; an empty text stands for all.
-const ALLOWED: [(&str, &str); 2] = [
+const ALLOWED: [(&str, &str); 3] = [
     ("crates/sync/node/src/custody", ""),
+    // `fsck` runs without a node, and only explains why a file is absent.
+    ("crates/sync/node/src/integrity/missing.rs", ".holds("),
     // A vault has to know what is left to send.
     ("crates/features/vaults/sync/src", ".holds("),
 ];

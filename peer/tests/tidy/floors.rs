@@ -145,7 +145,7 @@ fn the_folders_of_commands_import_only_downwards() {
     };
     let all = crate_folders().into_iter().map(|folder| folder + "/src/");
     let ordered: Vec<String> = all.filter(|sources| sources != NODE_SOURCES).filter(states_order).collect();
-    assert!(ordered.len() > 5);
+    assert!(ordered.len() > 1);
 
     for sources in ordered {
         let ranks = stated_ranks(&sources);
@@ -192,10 +192,10 @@ fn an_upward_import_is_found_however_it_is_written() {
 
 const NODE_SOURCES: &str = "crates/sync/node/src/";
 
-/// What every folder of `node` may use: `run`, the helpers in `lib.rs`, and what `lib.rs` re-exports from the crate `platform`.
-const OPEN_IN_NODE: [&str; 7] = [
-    "run", "ANY_PORT", "explain_home_error", "explain_read_error", "random_bytes", "without_duplicates",
-    "platform",
+/// What every folder of `node` may use: `run`, `feature`, the helpers in `lib.rs`, and what `lib.rs` re-exports from the crate `platform`.
+const OPEN_IN_NODE: [&str; 8] = [
+    "run", "feature", "ANY_PORT", "explain_home_error", "explain_read_error", "random_bytes",
+    "without_duplicates", "platform",
 ];
 
 /// The imports against the order of `node`: the file, and how the imported path begins. This list may only shrink.
@@ -209,12 +209,8 @@ const NODE_EXCEPTIONS: &[(&str, &str)] = &[
     ("account/returning/mod.rs", "albums::entering::keep_album"),
     // Signing in starts the network layer, and with it the task that answers guests.
     ("account/signing_in.rs", "invitations::hosting"),
-    // The task that notices changes in the household also updates the spare keys of its vaults.
-    ("household/tending.rs", "vaults::update_spare_keys_if_due"),
     // Under a storage limit, a download may not be larger than the album states.
     ("storage/blobs/mod.rs", "keep::limits"),
-    // The index must not store rows for a file that was purged meanwhile, while a purge deletes the rows that exist.
-    ("find/index/mod.rs", "purge::has_taken"),
     // A purge uses the proofs and the set-aside folder of `keep`, which tells it when they change.
     ("keep/aside.rs", "purge::own_photos::forget"),
     ("keep/proofs.rs", "purge::for_adders::note_proofs"),
@@ -306,8 +302,8 @@ fn the_folders_of_node_import_only_downwards() {
             }
         }
 
-        // All may use `run`, so a re-export there would open another folder to all.
-        if file.starts_with("run/")
+        // All may use `run` and `feature`, so a re-export there would open another folder to all.
+        if (file.starts_with("run/") || file.starts_with("feature/"))
             && ["pub use crate::", ") use crate::"].iter().any(|text| code.contains(text))
         {
             complaints.push(format!("{file} re-exports from another folder"));

@@ -1,30 +1,29 @@
-//! Holds the groups of crates, as the first table of `crates/README.md` states them.
+//! Holds which crates may use which, as the first table of `crates/README.md` states it.
 
 use std::collections::BTreeMap;
+use std::path::Path;
 
 use super::{read_toml, root};
 
-/// A row of that table.
-struct Group<'a> {
-    name: &'a str,
-    crates: Vec<&'a str>,
-    /// The groups that it may use besides itself and "base", and single crates from outside `crates/`.
+/// A row of that table. Its folders are below `crates/`, or at the top level.
+struct Row<'a> {
+    folders: Vec<&'a str>,
     uses: Vec<&'a str>,
 }
 
 fn names_in(cell: &str) -> Vec<&str> {
-    cell.split(',').map(|name| name.trim().trim_matches('`')).collect()
+    cell.split('`').skip(1).step_by(2).collect()
 }
 
-fn stated_groups(readme: &str) -> Vec<Group<'_>> {
-    let rows = readme.lines().skip_while(|line| !line.starts_with("| group |")).skip(2);
+fn stated_rows(readme: &str) -> Vec<Row<'_>> {
+    let lines = readme.lines().skip_while(|line| !line.starts_with("| folder |")).skip(2);
 
-    let mut groups = Vec::new();
-    for row in rows.take_while(|line| !line.is_empty()) {
-        let cells: Vec<&str> = row.split('|').collect();
-        groups.push(Group { name: cells[1].trim(), crates: names_in(cells[2]), uses: names_in(cells[3]) });
+    let mut rows = Vec::new();
+    for line in lines.take_while(|line| !line.is_empty()) {
+        let cells: Vec<&str> = line.split('|').collect();
+        rows.push(Row { folders: names_in(cells[1]), uses: names_in(cells[2]) });
     }
-    groups
+    rows
 }
 
 /// The folder of each library of the workspace, by its name.
@@ -51,33 +50,25 @@ fn dependencies_of(folder: &str) -> Vec<String> {
     names
 }
 
+fn is_within(crate_folder: &str, folder: &str) -> bool {
+    Path::new(crate_folder.trim_start_matches("crates/")).starts_with(folder)
+}
+
 #[test]
-fn every_crate_is_on_the_map_and_uses_only_what_its_group_may() {
+fn every_crate_uses_only_what_its_folder_may() {
     let readme = std::fs::read_to_string(root().join("crates/README.md")).unwrap();
-    let groups = stated_groups(&readme);
+    let rows = stated_rows(&readme);
     let libraries = own_libraries();
 
-    for (name, folder) in &libraries {
-        let Some(folder) = folder.strip_prefix("crates/") else { continue };
-        let group_count = groups.iter().filter(|group| group.crates.contains(&name.as_str())).count();
+    for folder in libraries.values().filter(|folder| folder.starts_with("crates/")) {
+        let named = rows.iter().flat_map(|row| row.folders.iter().map(move |named| (named, row)));
+        let around = named.filter(|(named, _)| is_within(folder, named));
+        let (_, row) = around.max_by_key(|(named, _)| named.len()).expect("a crate is in no group");
+        let allowed = [&["base"], row.folders.as_slice(), row.uses.as_slice()].concat();
 
-        assert_eq!(group_count, 1, "{name} must be in one group of crates/README.md");
-        assert!(readme.contains(&format!("\n| `{folder}` |")), "crates/README.md does not describe {name}");
-    }
-
-    for (index, group) in groups.iter().enumerate() {
-        // Only earlier rows count, so the groups cannot form a cycle.
-        let used_groups =
-            groups[..index].iter().filter(|other| other.name == "base" || group.uses.contains(&other.name));
-
-        let mut allowed = [group.crates.as_slice(), group.uses.as_slice()].concat();
-        allowed.extend(used_groups.flat_map(|other| &other.crates));
-
-        for name in &group.crates {
-            for used in dependencies_of(&libraries[*name]) {
-                let is_allowed = !libraries.contains_key(&used) || allowed.contains(&used.as_str());
-                assert!(is_allowed, "{name} uses {used}, which the group \"{}\" may not", group.name);
-            }
+        for used in dependencies_of(folder).iter().filter_map(|name| libraries.get(name)) {
+            let is_allowed = allowed.iter().any(|allowed| is_within(used, allowed));
+            assert!(is_allowed, "{folder} uses {used}, against the table in crates/README.md");
         }
     }
 }

@@ -328,7 +328,12 @@ fn every_command_is_written_with_its_origin() {
         files.iter().map(|(path, _)| path.trim_start_matches("crates/sync/node/src/")).collect();
 
     // These write only empty ops or the user's name, which are no commands of the history.
-    let without_commands = ["account/called.rs", "account/returning/mod.rs", "swarm/mod.rs", "vaults/mod.rs"];
+    let without_commands = [
+        "account/called.rs",
+        "account/returning/mod.rs",
+        "swarm/mod.rs",
+        "crates/features/vaults/sync/src/lib.rs",
+    ];
     assert_eq!(&paths - &without_commands.into(), ["run/origin.rs"].into());
 }
 
@@ -346,7 +351,16 @@ fn photos_enter_an_album_only_through_the_gate() {
 
     assert_eq!(files_with(&["Admitted::new("]), ["crates/command/core/src/admission/mod.rs"].into());
     let writing = [".write_draft(", ".write_revision(", "LargeEdit::sign("];
-    assert_eq!(files_with(&writing), ["crates/command/core/src/edits.rs"].into());
+    // These tasks write only what the album has had before: a preview of an entry, a rescued entry, or a member.
+    let without_new_files = [
+        "crates/features/albums/import/src/poster/late.rs",
+        "crates/features/search/index/src/duplicates/rescue.rs",
+        "crates/features/vaults/sync/src/invitees.rs",
+    ];
+    assert_eq!(
+        &files_with(&writing) - &without_new_files.into(),
+        ["crates/command/core/src/edits.rs"].into()
+    );
 }
 
 /// `Blobs::remove_with` has one caller among the program's crates.

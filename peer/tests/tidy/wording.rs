@@ -93,8 +93,7 @@ fn every_reason_of_a_failure_has_a_text_in_the_gallery_and_is_in_the_manual() {
 }
 
 /// Strings that are no messages: how their file's path begins, what they contain, and why they keep their words.
-const DATA_STRINGS: [(&str, &str, &str); 4] = [
-    ("crates/ui/gallery-api/src/page_command/keys/table.rs", "", "These are the names of JSON keys."),
+const DATA_STRINGS: [(&str, &str, &str); 3] = [
     ("crates/ui/cli/src/ui/samples/", "", "Only tests use these samples."),
     ("crates/lab/jobs/src/", "machine", "It is the name of a column in stored databases."),
     ("lab/src/http/auth.rs", "(this machine)", "It is the name of an account in stored databases."),
@@ -161,6 +160,15 @@ fn retired_words_are_found_only_in_what_a_person_reads() {
     assert_eq!(counts, [1, 0, 0]);
 }
 
+/// Code without the bodies of `Show::keys_for_browser`, whose strings are lists of JSON keys.
+fn without_json_keys(code: &str) -> String {
+    let mut parts = code.split("fn keys_for_browser(");
+    let first = parts.next().unwrap();
+    let after_bodies = parts.map(|part| part.split_once("\n    }\n").unwrap().1);
+
+    [first].into_iter().chain(after_bodies).collect()
+}
+
 #[test]
 fn no_message_has_a_retired_word() {
     let mut offences = Vec::new();
@@ -170,7 +178,7 @@ fn no_message_has_a_retired_word() {
         // Tests for one system only are still in the code.
         let before_tests = code.split("\nmod tests {").next().unwrap();
 
-        for literal in string_literals(before_tests) {
+        for literal in string_literals(&without_json_keys(before_tests)) {
             let is_listed = DATA_STRINGS
                 .iter()
                 .any(|&(start, part, _)| path.starts_with(start) && literal.contains(part));

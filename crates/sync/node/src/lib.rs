@@ -6,7 +6,8 @@
 //!
 //! | | folder or file |
 //! |---|---|
-//! | start and end | `startup` ([`start`]), `config`; `background` runs the tasks of the features |
+//! | start and end | `startup` ([`start`]), `config` |
+//! | how a feature plugs in, stores small values, and names ids | [`feature`]; [`space`]; [`ids`] |
 //! | reading what is stored; loading only the album of one command | `loading` |
 //! | the loop that owns all state | [`run`] |
 //! | requests of the prompt, commands and the gallery | [`control`]; [`news`] goes back to them |
@@ -23,12 +24,11 @@
 //! | where a file is, and whether it is safe | `custody` |
 //! | keeping less than everything | [`keep`] |
 //! | several people on one computer | [`household`] |
-//! | backups; checking stored files in spare time | [`backup`]; `file_check` |
-//! | albums as ciphertext in a folder, a bucket or a share | [`vaults`] |
+//! | checking stored files in spare time | `file_check` |
 //! | deleting images for good | [`purge`] |
-//! | importing and listing images | `images`: `import`, `library`, `view`; `strip_gps` |
+//! | listing images | `images`: `view`; `strip_gps` |
 //! | files that belong together; their order by date | [`stacks`]; [`timeline`] |
-//! | searching, places and duplicates | [`find`](mod@search_index) |
+//! | a photo that several albums have | [`photos`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report; how background jobs are doing; homes on one computer | `health`: `diagnose`; `jobs`; `computers` |
 //! | small types and functions that many folders need | `common` |
@@ -41,16 +41,16 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | basics | `common`, `strip_gps`, `config`, `background`, `news`, `health`, `stacks`, `timeline`, `overruled`, `carried` |
+//! | basics | `ids`, `space`, `common`, `strip_gps`, `config`, `news`, `health`, `stacks`, `timeline`, `photos`, `overruled`, `carried` |
 //! | the user and the disk | `access`, `account`, `household`, `storage`, `file_check` |
-//! | albums and their files | `verify`, `find`, `custody`, `keep`, `albums`, `images` |
+//! | albums and their files | `verify`, `custody`, `keep`, `albums`, `images` |
 //! | other members | `discovery`, `swarm`, `stage`, `together`, `succession`, `invitations` |
-//! | the whole home | `purge`, `vaults`, `loading`, `integrity`, `backup`, `control` |
-//! | top | `startup`, `run` |
+//! | the whole home | `purge`, `loading`, `integrity`, `control` |
+//! | top | `startup`, `run`, `feature` |
 //!
-//! All may also use `run`, because it defines `Node`, `Snapshot` and `Handle`, which hold the state of every folder. The order
-//! applies to paths, and does not restrict calls of these types' methods. A re-export such as `crate::Config` counts for the folder
-//! that it leads to.
+//! All may also use `run`, because it defines `Node`, `Snapshot` and `Handle`, which hold the state of every folder, and
+//! `feature`, through which they reach what is built on the node. The order applies to paths, and does not restrict calls of these
+//! types' methods. A re-export such as `crate::Config` counts for the folder that it leads to.
 //!
 //! If a folder needs something from a later one, move that down. `peer/tests/tidy/floors.rs` reads the table, and checks all code
 //! but the tests. It lists the remaining exceptions with their reasons. Do not add to that list.

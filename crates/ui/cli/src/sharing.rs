@@ -1,4 +1,4 @@
-//! What the gallery's server (the crate `web`) needs to let browsers, guests, phones and TVs in. The types are defined elsewhere;
+//! What the crate `gallery-server` needs to let browsers, guests, phones and TVs in. The types are defined elsewhere;
 //! this module gathers them.
 
 pub use commands_core::entrances::*;

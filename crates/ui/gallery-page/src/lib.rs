@@ -1,6 +1,6 @@
 //! The pages' own files (HTML, CSS, JavaScript, icons). `build.rs` puts all of `assets/` into the program.
 //!
-//! There are three pages: the user's gallery, that of guests, and that of a published album. The crate `web` serves the first
+//! There are three pages: the user's gallery, that of guests, and that of a published album. The crate `gallery-server` serves the first
 //! two, a [`file()`] at a time. The crate `commands` puts the [`published()`] page on a web space. `modules` joins their scripts,
 //! and [`languages`] has their texts. A [`television`] gets a fourth, plainer page, and a browser without access a [`refusal`].
 

@@ -9,7 +9,7 @@ use cli::api::Asking;
 use tokio::sync::{Mutex, Notify, RwLock};
 use tokio_util::sync::CancellationToken;
 
-use cli::api::{Access, Code, Command, Failure, Progress, Reply, Request, Result};
+use cli::api::{Access, Code, Failure, Progress, Reply, Request, Result};
 use cli::control::{Control, was_ending};
 use cli::host::Host;
 use cli::settings::Settings;

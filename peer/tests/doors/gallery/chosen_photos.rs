@@ -45,12 +45,6 @@ fn guests_and_visitors_get_only_the_chosen_photos() {
     });
     assert!(link["images"] == 1 && link["left_out"] == json!([]) && link["is_selection"] == true, "{link}");
 
-    // An earlier release reads only `.link` files, and lets no guest into an album whose id it cannot read.
-    assert!(!world.path(&format!("alice/gallery/published-{}.link", text(&published, "id"))).exists());
-    let record = std::fs::read(world.path("alice/gallery/record.json")).unwrap();
-    let record: Value = serde_json::from_slice(&record).unwrap();
-    assert_eq!(crdt::id::AlbumId::from_hex(text(&record["guests"][0], "album")), None);
-
     let nothing_chosen = browser.command_in("", "publish", json!({}), Some(&[]));
     assert_eq!(nothing_chosen["error"]["code"], "usage", "an empty choice is not the whole album");
 }

@@ -2,7 +2,7 @@
 //! connections of phones' apps and file managers.
 //!
 //! All of it stands in one file of the home, the [`Record`]. Commands change that file, and every long-running process of the
-//! home follows it (the crate `web`): it listens where the record asks for it, and looks each visitor up there.
+//! home follows it (`gallery-server`): it listens where the record asks for it, and looks each visitor up there.
 //!
 //! Another user of the computer can hold all of the gallery's connections, and one guest behind a proxy those of all guests. A
 //! phone that was paired by address, not by name, has to be paired anew when the computer gets another address.

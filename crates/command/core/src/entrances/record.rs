@@ -139,7 +139,7 @@ pub struct Guest {
     pub sees_names: bool,
     /// `None` is the whole album.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub chosen: Option<crate::outsiders::chosen::ChosenPhotos>,
+    pub chosen: Option<crate::selection::chosen::ChosenPhotos>,
     /// How many more bytes its guests may send; `None` if they may not add.
     pub bytes_left: Option<u64>,
     /// How many more comments and hearts they may give; `None` if they may not.

@@ -8,7 +8,6 @@
 //!
 //! [`Outside::photo`] is the one function that decides this, and nothing else can make an [`OutgoingPhoto`].
 
-pub mod chosen;
 pub mod cuts;
 pub mod hidden_parts;
 pub mod left_out;
@@ -25,11 +24,11 @@ use crdt::ImageView;
 use crdt::note::Field;
 use node::stacks::{self, Part, PhotoPeople, Reach, Stacks};
 
-pub use self::chosen::ChosenPhotos;
 use self::cuts::Edits;
 use self::hidden_parts::HiddenParts;
 use crate::outsiders::left_out::{LeftOut, undecoded_kind};
 use crate::prelude::*;
+pub use crate::selection::chosen::ChosenPhotos;
 
 /// A photo that a visitor has sent has this tag until a member lets it out. It is a tag, so that every member's program shows it,
 /// selects by it, and can take it off.

@@ -6,9 +6,9 @@ use serde::de::DeserializeOwned;
 use serde_json::{Map, Value};
 use unicode_normalization::UnicodeNormalization as _;
 
-use crate::outsiders::chosen::ChosenPhotos;
 use crate::page::entries::{entries_with_hashes, removed_entries};
 use crate::prelude::*;
+use crate::selection::chosen::ChosenPhotos;
 use crate::selection::image_choice::ImageChoice;
 use crate::selection::page_image::PageImage;
 use crate::selection::select::SelectFlags;

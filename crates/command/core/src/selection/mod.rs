@@ -3,6 +3,7 @@
 pub mod all_albums;
 pub mod at_place;
 pub mod by_words;
+pub mod chosen;
 pub mod entries;
 pub mod finder;
 pub mod image_choice;

@@ -219,7 +219,8 @@ pub fn failed_file(path: &Path, code: Code, message: String, hint: &str) -> Fail
     FailedFile { path: path.display().to_string(), code, message, hint: hint.into(), cause: None }
 }
 
-fn file_failure(path: &Path, failure: Failure) -> FailedFile {
+/// As [`failed_file`], with the cause of the failure.
+pub fn file_failure(path: &Path, failure: Failure) -> FailedFile {
     let cause = failure.cause().cloned();
     FailedFile { cause, ..failed_file(path, failure.code, failure.message, &failure.hint) }
 }

@@ -15,8 +15,8 @@ use crate::{read_file, to_json};
 use commands_core::entrances::announcements::{Announcement, Extent, Terms};
 use commands_core::entrances::{GalleryFolder, folder_of};
 use commands_core::outsiders::Grant;
-use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::prelude::*;
+use commands_core::selection::chosen::ChosenPhotos;
 use commands_core::selection::select::SelectFlags;
 
 const LOCK_RETRY: Duration = Duration::from_millis(100);

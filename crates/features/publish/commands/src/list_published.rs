@@ -16,10 +16,10 @@ use crate::view_link::ViewLink;
 use commands_core::entrances::announcements::{Publication, Retraction, retract};
 use commands_core::entrances::shared_album::album_with_label;
 use commands_core::entrances::{AlbumAudience, URL_COLUMNS, folder_of, time_text};
-use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::outsiders::left_out::LeftOut;
 use commands_core::outsiders::left_out::names_by_reason;
 use commands_core::prelude::*;
+use commands_core::selection::chosen::ChosenPhotos;
 use commands_core::selection::select::SelectFlags;
 
 /// List the published links and their state, or change or end one

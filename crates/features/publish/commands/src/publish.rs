@@ -22,9 +22,9 @@ use commands_core::arguments::place::PlaceFlags;
 use commands_core::arguments::when;
 use commands_core::entrances::shared_album::AlbumToShow;
 use commands_core::entrances::{Record, checked_label, folder_of, new_secret};
-use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
+use commands_core::selection::chosen::ChosenPhotos;
 use commands_core::selection::select::SelectFlags;
 
 /// Number of links that one machine keeps current.

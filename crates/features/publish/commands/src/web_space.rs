@@ -16,8 +16,8 @@ use crate::link::LinkFiles;
 use commands_core::arguments::place::PlaceFlags;
 use commands_core::entrances::{GalleryFolder, URL_COLUMNS, folder_of};
 use commands_core::outsiders::Grant;
-use commands_core::outsiders::chosen::ChosenPhotos;
 use commands_core::prelude::*;
+use commands_core::selection::chosen::ChosenPhotos;
 use commands_core::selection::select::SelectFlags;
 
 /// Show, test or change the web space to which albums are published

@@ -196,7 +196,8 @@ impl Command for RemoveVault {
 pub struct RemovedVault {
     /// What was done, as one sentence.
     pub done: String,
-    /// How many originals the vault has that this computer lacks.
+    /// How many originals the vault has that this computer lacks. It is left out if there are none.
+    #[serde(default, skip_serializing_if = "is_zero")]
     pub absent_originals: u64,
 }
 
@@ -356,4 +357,8 @@ async fn remove(node: &Handle, vault: NamedVault, delete: bool) -> Result<Remova
         _ => {}
     }
     Ok(Removal { is_for_all_members, is_untold, absent_originals })
+}
+
+fn is_zero(count: &u64) -> bool {
+    *count == 0
 }

@@ -1,5 +1,5 @@
 //! Members share work: this machine and those of members who allow it (the setting `share_work`) each make some rows of a filtered
-//! image. The crate `together`, which does no input or output, decides who makes which rows. This module does the rest:
+//! image. The crate `shared-work`, which does no input or output, decides who makes which rows. This module does the rest:
 //!
 //! | module | job |
 //! |---|---|

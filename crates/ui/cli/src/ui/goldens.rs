@@ -170,7 +170,7 @@ fn net_and_or_set_pages_fit_the_screen() {
 #[test]
 fn long_texts_of_others_stay_short_in_tables() {
     let long = "x".repeat(10_000);
-    let mut entry = super::samples::image(&long, "00");
+    let mut entry = super::samples::image(&long, &"00".repeat(32));
     entry.author = long.clone();
     entry.recipe = Some(long.clone());
     entry.version_of = Some(long.clone());

@@ -1,4 +1,4 @@
-//! `gallery`: shows an album in a browser. The crate `web` serves the page. This file has the command's arguments,
+//! `gallery`: shows an album in a browser. The crate `gallery-server` serves the page. This file has the command's arguments,
 //! its reply with the link, and the request by which the page reads about one image: [`Details`].
 //!
 //! Effects of `gallery`: adds a right.

@@ -92,6 +92,8 @@ fn narrow(number: u64) -> u32 {
 
 #[cfg(test)]
 mod tests {
+    use node::ids::Hex;
+
     use std::io::{Read as _, Seek as _, SeekFrom, Write as _};
 
     use super::*;
@@ -102,7 +104,7 @@ mod tests {
         for size in [IN_ZIP64 - 1, IN_ZIP64, 5 << 30] {
             let file = |name: &str, size| OriginalFile {
                 name: name.into(),
-                hash: String::new().parse().unwrap(),
+                hash: Hex::default(),
                 size,
                 time: String::new(),
             };

@@ -86,7 +86,7 @@ pub struct MakeGuestLink {
     pub comment: bool,
     pub names: bool,
     /// The photos that were picked in the gallery. `None`: the whole album.
-    pub chosen: Option<commands_core::outsiders::chosen::ChosenPhotos>,
+    pub chosen: Option<commands_core::selection::chosen::ChosenPhotos>,
     pub label: Option<String>,
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
     pub no_lan: bool,
@@ -147,7 +147,7 @@ impl GuestLinkEntry {
             may_download: guest.may_download,
             may_comment: guest.comments_left.is_some(),
             sees_names: guest.sees_names,
-            chosen: guest.chosen.as_ref().map(commands_core::outsiders::chosen::ChosenPhotos::count),
+            chosen: guest.chosen.as_ref().map(commands_core::selection::chosen::ChosenPhotos::count),
             reach: reach.to_owned(),
             served,
             lacks_ffmpeg: !video::is_installed(),

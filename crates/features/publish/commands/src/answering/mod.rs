@@ -1,5 +1,5 @@
 //! Links that take answers: photos, films, comments and hearts that visitors write into the link's storage
-//! (docs/internals/protocol.md §27). The format and the work with the storage are in the crate `answers`; here is what needs a node.
+//! (docs/internals/protocol.md §27). The format and the work with the storage are in `visitor-uploads`; here is what needs a node.
 //!
 //! `terms` says what a link takes. `intake` visits its storage, and `recipient` adds what has come by the rules for guests. From
 //! then on it belongs to the album, where any member finds it with `list_answers`.

@@ -317,14 +317,18 @@ mod tests {
 
     #[test]
     fn a_file_that_takes_too_long_gets_the_code_whose_tries_are_limited() {
-        let outcome_with = |message: String| {
-            let failed =
-                album_import::failed_file(std::path::Path::new("a.jpg"), Code::TooLarge, message, "");
+        use decoder::explain::ExplainedError as _;
+
+        let outcome_with = |failure: Failure| {
+            let failed = album_import::file_failure(std::path::Path::new("a.jpg"), failure);
             let report = AddedImages { failed: vec![failed], ..AddedImages::default() };
             outcome_of("a.jpg", &report, &BTreeMap::new()).map_err(|failure| failure.code)
         };
 
-        assert_eq!(outcome_with(decoder::DecodeError::Time.to_string()), Err(Code::Internal));
-        assert_eq!(outcome_with("it has too many pixels".to_owned()), Ok(Outcome::TooLarge));
+        assert_eq!(outcome_with(decoder::DecodeError::Time.failure()), Err(Code::Internal));
+        assert_eq!(
+            outcome_with(Failure::new(Code::TooLarge, "it has too many pixels", "")),
+            Ok(Outcome::TooLarge)
+        );
     }
 }

@@ -1,7 +1,7 @@
 //! Draws pictures in a terminal, for `show`, `preview` and `compare`. The result is a text, which the caller prints.
 //!
 //! [`draw`] has the files decoded (`picture/decode.rs`), and works out how many columns and rows the drawing may take. The crate
-//! `graphics` draws. A command calls [`ask_terminal`] first; without that the terminal's variables decide how.
+//! `terminal-images` draws. A command calls [`ask_terminal`] first; without that the terminal's variables decide how.
 
 mod decode;
 

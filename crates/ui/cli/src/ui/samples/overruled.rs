@@ -2,6 +2,7 @@
 
 use serde_json::json;
 
+use super::HASH;
 use super::types::{ImageInfo, Reply, UndoReport};
 use super::{of_type, with_fields};
 
@@ -11,7 +12,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let rival =
         |text: &str| json!({"value": text, "image": "a.jpg", "command": format!("\0/caption a.jpg {text}")});
     let at_photo = json!({"overruled": [{
-        "command": "3f2a9c1b", "user": "bob", "cause": "lost", "by": "alice", "hash": "ab12", "name": "a.jpg", "count": 1,
+        "command": "3f2a9c1b", "user": "bob", "cause": "lost", "by": "alice", "hash": HASH, "name": "a.jpg", "count": 1,
         "field": "caption", "key": "", "value": "Dusk", "text": "wrote \"Dusk\"",
         "settle": {"use_this": rival("Dusk"), "keep": rival("Dawn")},
     }]});

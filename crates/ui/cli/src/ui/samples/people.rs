@@ -41,7 +41,7 @@ fn held(user: &str, state: &str, accept: Option<&str>) -> HeldEntry {
     HeldEntry {
         id: HASH.into(),
         user: user.into(),
-        user_id: user.parse().unwrap(),
+        user_id: if user == "bob" { HASH } else { OTHER_HASH }.parse().unwrap(),
         device: OTHER_HASH.into(),
         at: accept.map(|_| "2026-11-21T08:30:00Z".into()),
         why: format!("alice removed {user} without having seen it"),

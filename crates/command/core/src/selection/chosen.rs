@@ -52,7 +52,7 @@ impl ChosenPhotos {
         self.0.len() as u64
     }
 
-    pub(super) fn contains(&self, top: &BlobHash) -> bool {
+    pub(crate) fn contains(&self, top: &BlobHash) -> bool {
         self.0.contains(top)
     }
 }
