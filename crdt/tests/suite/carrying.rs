@@ -152,7 +152,8 @@ fn two_successions_show_all_that_the_first_album_showed() {
         assert_eq!(album.overruled(), []);
 
         album.check_texts().unwrap();
-        assert_eq!(entries_in_digest(&to[VIEWER]), 301);
+        // The entry in the trash is in the set too, hidden by its label.
+        assert_eq!(entries_in_digest(&to[VIEWER]), 302);
         assert!(album.elements().all(|element| !element.text.contains("a secret")));
         assert!(album.elements().any(|element| element.text.contains(" wrote: hello")));
     }

@@ -1,6 +1,6 @@
 //! Links to chosen photos show no other photo of their album, and are stored so that an earlier release does not either.
 
-use serde_json::{Value, json};
+use serde_json::json;
 
 use super::Gallery;
 use super::acts::{alone, these};
@@ -23,7 +23,7 @@ fn guests_and_visitors_get_only_the_chosen_photos() {
 
     let guest_link = browser.run("guest-link", json!({"seconds": 600, "originals": true}), &chosen);
     let space = json!({"place": world.path("space"), "url": "http://127.0.0.1:0"});
-    let published = browser.run("publish", space, &chosen);
+    browser.run("publish", space, &chosen);
     alice.ok(&["add-image", "3.bmp"]);
 
     let guest = Curl::new(&world, "guest", "a guest");

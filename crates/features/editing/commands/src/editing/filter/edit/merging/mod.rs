@@ -1,8 +1,8 @@
 //! Merges the edits that members have made of one photo without knowing of each other. `rule.rs` decides what is merged. This file
 //! makes the pictures as `filter --show` does, and `writing.rs` adds them to the album as ordinary edits.
 //!
-//! [`TASK`] merges after a sync, before the user is told of conflicts. `sync` and `online` merge by
-//! themselves, since their node may end with them.
+//! `keep_merging` merges after a sync, before the user is told of conflicts. `sync` and `online` merge by themselves, since their node
+//! may end with them.
 
 mod rule;
 mod writing;
