@@ -24,6 +24,8 @@ pub enum Cause {
     SimilarName,
     /// The central server does not know a user name.
     NoAccount { has_similar_name: bool },
+    /// The album has no image with this name or hash.
+    NoImage { name: String, has_similar_name: bool },
     /// A server has shown a certificate that is not trusted.
     RefusedCertificate { fingerprint: String },
     /// The decoder took too long for a file. That also happens on a computer that is very busy.

@@ -116,7 +116,13 @@ impl Failure {
 
     /// Whether the hint suggests a name that is like the one that was typed.
     pub fn suggests_name(&self) -> bool {
-        matches!(self.cause(), Some(Cause::SimilarName | Cause::NoAccount { has_similar_name: true }))
+        match self.cause() {
+            Some(Cause::SimilarName) => true,
+            Some(Cause::NoAccount { has_similar_name } | Cause::NoImage { has_similar_name, .. }) => {
+                *has_similar_name
+            }
+            _ => false,
+        }
     }
 }
 

@@ -224,9 +224,10 @@ pub(crate) fn failure_text(failure: &Failure) -> String {
 
 /// A key may be quicker than the news of a removal. The node then misses a hash, which the person has never seen.
 fn name_missing_photo(failure: Failure, action: &Action) -> Failure {
-    let missing = action.targets().iter().find(|target| failure.message.contains(&target.hash));
-    match missing {
-        Some(target) if failure.code == Code::NotFound => Failure::new(
+    let Some(cli::api::Cause::NoImage { name, .. }) = failure.cause() else { return failure };
+
+    match action.targets().iter().find(|target| target.hash == *name) {
+        Some(target) => Failure::new(
             Code::NotFound,
             format!("{} is no longer in the album", target.name),
             "nothing was changed",

@@ -9,7 +9,7 @@ use messages::Code;
 
 use crate::libraries;
 use crate::libraries::{APPLE_LIBRARY, APPLE_LIBRARY_HINT};
-use crate::library::NOT_OF_PHOTOS;
+use crate::library::is_other_google_service;
 use crate::own_folders::{ALBUM_TEXT, OWN_FOLDER, is_own_folder};
 use crate::side_files::{
     CAMERA_COPY_ENDINGS, PROGRAM_COPY, UNFINISHED, has_ending, is_copy_or_deleted, is_side_file,
@@ -252,7 +252,7 @@ pub(crate) fn judge_by_name(archive: &Path, inside: &Path) -> Option<FoundPath> 
     let judge = |path| Some((path, reason_to_pass_over(path, path != inside)?));
     let (left_out, reason) = inside.ancestors().find_map(judge)?;
     // `Drive` says more than the names of its thousand pictures.
-    let named = if reason == NOT_OF_PHOTOS { left_out } else { inside };
+    let named = if is_other_google_service(left_out) { left_out } else { inside };
     Some(match is_named_as_picture(inside) {
         true => FoundPath::PassedOver(archive.join(named), reason),
         false => FoundPath::OtherFile,

@@ -9,8 +9,24 @@ use store::Hash;
 
 use node::run::{Handle, Snapshot};
 
-/// Why a file is not given back if its bytes do not have its hash.
-pub(super) const DAMAGED_IN_BACKUP: &str = "damaged in the backup";
+/// Why a file was not given back.
+pub(super) enum NotGivenBack {
+    /// Its bytes do not have its hash.
+    Damaged,
+    /// It could not be read or stored, for this reason.
+    NotCopied(String),
+}
+
+impl std::fmt::Display for NotGivenBack {
+    fn fmt(&self, formatter: &mut std::fmt::Formatter<'_>) -> std::fmt::Result {
+        match self {
+            NotGivenBack::Damaged => write!(formatter, "damaged in the backup"),
+            NotGivenBack::NotCopied(error) => {
+                write!(formatter, "cannot be copied back from the backup: {error}")
+            }
+        }
+    }
+}
 
 /// The files that this home waits for, and the originals that no place has. One that was freed and is safe elsewhere stays away.
 pub(super) fn missed_files(node: &Snapshot) -> BTreeSet<Hash> {
@@ -28,15 +44,15 @@ pub(super) fn missed_files(node: &Snapshot) -> BTreeSet<Hash> {
     missed
 }
 
-/// Stores the backup's file at `path` in the home durably, and tells the engine. The error says why it was not, for people. Blocks.
-pub(super) fn give_back(handle: &Handle, path: &Path, hash: &Hash) -> Result<(), String> {
-    let failed = |error: &dyn std::fmt::Display| format!("cannot be copied back from the backup: {error}");
+/// Stores the backup's file at `path` in the home durably, and tells the engine. Blocks.
+pub(super) fn give_back(handle: &Handle, path: &Path, hash: &Hash) -> Result<(), NotGivenBack> {
+    let failed = |error: &dyn std::fmt::Display| NotGivenBack::NotCopied(error.to_string());
 
     let mut file = File::open(path).map_err(|error| failed(&error))?;
     let size = file.metadata().map_err(|error| failed(&error))?.len();
     let staged = handle.blobs.stage(&mut file, path, size).map_err(|error| failed(&error))?;
     if staged.blob().hash != *hash {
-        return Err(DAMAGED_IN_BACKUP.to_owned());
+        return Err(NotGivenBack::Damaged);
     }
     handle.blobs.store_staged(staged).map_err(|error| failed(&error))?;
 

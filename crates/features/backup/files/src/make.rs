@@ -10,7 +10,7 @@ use store::backup::{BackupError, Flaw, NewBackup};
 use store::{Blobs, Hash, Home};
 use vault_sync::HasVaults as _;
 
-use crate::giving_back::{DAMAGED_IN_BACKUP, give_back, missed_files};
+use crate::giving_back::{NotGivenBack, give_back, missed_files};
 use crate::other_files::OtherFiles;
 use crate::{ACCOUNT, HISTORY, SETTINGS, central_files, disk, explain, lost_edits, people};
 use node::common::blocking;
@@ -333,7 +333,7 @@ fn files_only_in_archives(node: &Snapshot, album: &crdt::Album) -> BTreeSet<Blob
 }
 
 /// For each file that was to be given back, whether that has worked.
-type Returned = BTreeMap<Hash, Result<(), String>>;
+type Returned = BTreeMap<Hash, Result<(), NotGivenBack>>;
 
 impl Run {
     /// Claims the folder, and copies what has to come before the database.
@@ -446,8 +446,7 @@ impl Run {
         let Run { mut backup, mut report, other_files, flaws, home, .. } = self;
 
         // A file that was found damaged gets another name. Otherwise it would count as a copy, and no later backup would replace it.
-        let is_damaged =
-            |result: &Result<(), String>| result.as_ref().is_err_and(|why| why == DAMAGED_IN_BACKUP);
+        let is_damaged = |result: &Result<(), NotGivenBack>| matches!(result, Err(NotGivenBack::Damaged));
         let damaged: Vec<Hash> =
             returned.iter().filter(|(_, result)| is_damaged(result)).map(|(hash, _)| *hash).collect();
         backup.verify_blobs(&damaged, &mut |_, _| true)?;
@@ -467,7 +466,7 @@ impl Run {
                     given_back.push(name);
                     continue;
                 }
-                (Some(Err(why)), _) => why.clone(),
+                (Some(Err(why)), _) => why.to_string(),
                 _ if is_in_backup => {
                     if !is_counted_elsewhere && !blobs.has(&hash) && siblings.files_of(&hash).is_empty() {
                         kept.insert(hash);

@@ -14,7 +14,7 @@ use store::Hash;
 use store::backup::{Backup, FileState};
 use vault_sync::HasVaults as _;
 
-use crate::giving_back::{DAMAGED_IN_BACKUP, give_back, missed_files};
+use crate::giving_back::{NotGivenBack, give_back, missed_files};
 use crate::restore::{RestoreReport, not_empty, open_backup};
 use crate::{ACCOUNT, LackingImage, SETTINGS, history, lost_edits, other_files, people};
 use node::ProgressSender;
@@ -185,9 +185,9 @@ impl Merge {
         self.report.stopped = progress_sender.is_closed();
 
         let (damaged, failed): (Vec<_>, Vec<_>) =
-            errors.iter().partition(|(_, why)| *why == DAMAGED_IN_BACKUP);
+            errors.iter().partition(|(_, why)| matches!(why, NotGivenBack::Damaged));
         self.report.damaged.extend(damaged.into_iter().map(|(hash, _)| store::hex(hash)));
-        let first_error = failed.first().map(|(_, why)| (*why).clone());
+        let first_error = failed.first().map(|(_, why)| why.to_string());
 
         let ids: Vec<AlbumId> = self.albums.iter().map(Album::id).collect();
         self.report.lacking = handle.read_snapshot(move |node| lacking_images(node, &ids, &errors)).await?;
@@ -218,7 +218,7 @@ fn copy_files(
     handle: &Handle,
     missed: &BTreeSet<Hash>,
     progress_sender: &ProgressSender,
-) -> (u64, BTreeMap<Hash, String>) {
+) -> (u64, BTreeMap<Hash, NotGivenBack>) {
     let listed = BTreeSet::from_iter(backup.blobs().unwrap_or_default());
     let mut copied = 0;
     let mut errors = BTreeMap::new();
@@ -241,15 +241,21 @@ fn copy_files(
 }
 
 /// The images of these albums whose originals the home still misses.
-fn lacking_images(node: &Snapshot, ids: &[AlbumId], errors: &BTreeMap<Hash, String>) -> Vec<LackingImage> {
+fn lacking_images(
+    node: &Snapshot,
+    ids: &[AlbumId],
+    errors: &BTreeMap<Hash, NotGivenBack>,
+) -> Vec<LackingImage> {
     let missed = missed_files(node);
     let is_lacking = |file: &BlobHash| missed.contains(&file.0) && !node.handle.blobs.has(&file.0);
 
     let mut lacking = Vec::new();
     for album in node::albums::Inventory::of(node).albums().filter(|album| ids.contains(&album.id())) {
         for view in album.images().filter(|view| is_lacking(&view.image.hash)) {
-            let why = errors.get(&view.image.hash.0).map_or("not in the backup", String::as_str);
-            lacking.push(LackingImage::new(album, view, why));
+            let why = errors
+                .get(&view.image.hash.0)
+                .map_or_else(|| "not in the backup".to_owned(), NotGivenBack::to_string);
+            lacking.push(LackingImage::new(album, view, &why));
         }
     }
     lacking

@@ -16,7 +16,6 @@ use crate::space::WebSpace;
 use crate::wanted::{Wanted, standing};
 use commands_core::common::transfers::is_within_reach;
 use commands_core::entrances::announcements::{Retraction, retract};
-use commands_core::outsiders::Withheld;
 use commands_core::outsiders::left_out::LeftOut;
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
@@ -326,11 +325,8 @@ impl Update<'_> {
 
     /// Says once which photos the link does not show for a box in another album. Nobody may have thought of this link there.
     fn tell_of_boxes(&self, before: &LinkStatus) {
-        let listed = self.wanted.withheld.iter().take(LEFT_OUT_NAMED_MAX);
-        let hidden = listed.filter(|photo| photo.why == Withheld::HiddenElsewhere.text());
-        let new = hidden.filter(|photo| before.left_out.iter().all(|known| known.name != photo.name));
-
-        let names: Vec<String> = new.map(|photo| photo.name.clone()).collect();
+        let is_new = |name: &&String| before.left_out.iter().all(|known| known.name != **name);
+        let names: Vec<String> = self.wanted.hidden_elsewhere.iter().filter(is_new).cloned().collect();
         if !names.is_empty() {
             let (link, names) = (&self.link.id, human::list_names(&names, 5));
             let text =

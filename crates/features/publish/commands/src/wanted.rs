@@ -4,6 +4,7 @@
 
 use std::sync::Arc;
 
+use super::update::LEFT_OUT_NAMED_MAX;
 use codec::UndecodedMedia;
 use crdt::ImageView;
 use crdt::note::Field;
@@ -35,6 +36,8 @@ pub(super) struct Wanted {
     pub link_changes: u64,
     /// What the link chooses, but outsiders do not get.
     pub withheld: Vec<LeftOut>,
+    /// The names of those among the listed ones of which another album hides a part.
+    pub hidden_elsewhere: Vec<String>,
     /// Why its selection no longer chooses anything.
     pub problem: Option<Failure>,
 }
@@ -82,6 +85,11 @@ impl Wanted {
         };
         let Outgoing { heading, withheld, problem } =
             Outgoing::read(node, id, Some(link), progress_sender, take).await?;
+
+        let listed = withheld.iter().take(LEFT_OUT_NAMED_MAX);
+        let hidden = listed.filter(|photo| photo.why == Withheld::HiddenElsewhere);
+        let hidden_elsewhere = hidden.map(|photo| photo.name.clone()).collect();
+
         wishes.shrink_to_fit();
 
         Ok(Some(Wanted {
@@ -89,6 +97,7 @@ impl Wanted {
             steps,
             ops,
             link_changes: link.changes.made,
+            hidden_elsewhere,
             withheld: withheld.into_iter().map(|photo| photo.why.left_out(photo.name)).collect(),
             problem,
         }))

@@ -20,7 +20,9 @@ pub(super) fn ask_for_text(failure: Failure, recipe: &str) -> Failure {
     let Ok(draft) = recipe.parse::<Draft>() else { return failure };
     let Some(name) = draft.background_name() else { return failure };
 
-    if failure.code != Code::NotFound || name.contains(['.', ':', ' ']) || !failure.message.contains(name) {
+    let is_missing =
+        matches!(failure.cause(), Some(messages::Cause::NoImage { name: missing, .. }) if missing == name);
+    if !is_missing || name.contains(['.', ':', ' ']) {
         return failure;
     }
 

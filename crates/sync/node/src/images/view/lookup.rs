@@ -177,7 +177,11 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
                 Some(view) => format!("its file is here as {}", terminal::quote_if_needed(&view.name)).into(),
                 None => similar_image_hint(name, names, "\0/getImages lists what is here"),
             };
-            Err(Failure::new(Code::NotFound, format!("no image {name:?} in {}", album.name()), hint))
+            let failure =
+                Failure::new(Code::NotFound, format!("no image {name:?} in {}", album.name()), hint);
+            let cause =
+                messages::Cause::NoImage { name: name.to_owned(), has_similar_name: failure.suggests_name() };
+            Err(failure.caused_by(cause))
         }
     }
 }
