@@ -75,7 +75,9 @@ impl Embedded {
 
 /// The folder of this user account: `CALOTYPE_CENTRAL_DIR`, else `calotype/central` in the XDG data folder.
 pub fn default_dir() -> Result<PathBuf, JoinError> {
-    if let Some(central_dir) = std::env::var_os("CALOTYPE_CENTRAL_DIR").filter(|dir| !dir.is_empty()) {
+    if let Some(central_dir) =
+        platform::surroundings::variable("CALOTYPE_CENTRAL_DIR").filter(|dir| !dir.is_empty())
+    {
         return Ok(central_dir.into());
     }
     let data_dir = platform::dirs::UserFolders::OWN.data().filter(|folder| folder.is_absolute());

@@ -70,7 +70,8 @@ const PASSWORD_OF_TESTS: &str = "a password of tests";
 /// Tests make hundreds of accounts, so in a debug build `CALOTYPE_TEST_CHEAP_PASSWORDS` asks for the least. `cargo run` is a debug
 /// build too, and people make real accounts with it. So the variable has no effect on any password but that of the tests.
 pub fn argon2_kib(usual: u32, password: &str) -> u32 {
-    let is_asked_for = cfg!(debug_assertions) && std::env::var_os("CALOTYPE_TEST_CHEAP_PASSWORDS").is_some();
+    let is_asked_for =
+        cfg!(debug_assertions) && platform::surroundings::variable("CALOTYPE_TEST_CHEAP_PASSWORDS").is_some();
 
     if is_asked_for && password == PASSWORD_OF_TESTS { Params::MIN_M_COST } else { usual }
 }

@@ -17,7 +17,8 @@ use cli::api::{
 };
 use cli::control::lines::Event;
 
-#[path = "../tests/world/socket.rs"]
+#[allow(unreachable_pub, reason = "the file belongs to a library")]
+#[path = "../tests/testkit/src/socket.rs"]
 mod socket;
 
 /// Live adds that are timed.

@@ -7,14 +7,12 @@
 mod contract;
 mod doors;
 mod faults;
-mod find;
 mod images;
 mod members;
 #[path = "released/calls.rs"]
 mod released_calls;
 #[path = "released/going_on.rs"]
 mod released_going_on;
-mod vaults;
 
 // Helpers, which both programs have.
 #[path = "../../proptests/readers/mod.rs"]

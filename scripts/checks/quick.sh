@@ -13,6 +13,7 @@ tests_of_changes() {
     until [ -f "$folder/Cargo.toml" ]; do folder="$(dirname "$folder")"; done
     package="$(sed -n '/^\[package\]/,/^name/s/^name = "\(.*\)"/\1/p' "$folder/Cargo.toml")"
     case "$file" in
+      peer/tests/testkit/*) echo 'package(=quitting-commands)' ;;
       peer/tests/released/*) echo 'package(=calotype) & test(/^released_/)' ;;
       peer/tests/stories.rs | peer/tests/*/*.rs) echo "package(=calotype) & test($(sed 's|^peer/tests/||; s|/mod\.rs$||; s|\.rs$||; s|/|::|g' <<<"$file")::)" ;;
       crdt/*) echo 'package(crdt*)' ;;

@@ -67,8 +67,7 @@ class Album:
 @contextmanager
 def new_album(at: Path, models: Path | None, test_model: str = "") -> Iterator[Album]:
     album = Album(Peers(PROGRAM, at))
-    # No work in spare time, so that the commands do all of it.
-    album.peers.env |= {"CALOTYPE_MODEL_CACHE": str(album.cache), "CALOTYPE_TEST_MODEL": test_model, "CALOTYPE_TEST_INDEX_MS": "3600000"}
+    album.peers.env |= {"CALOTYPE_MODEL_CACHE": str(album.cache), "CALOTYPE_TEST_MODEL": test_model}
     album.peers.up("a")
     try:
         album.ask("create-album", "trip")

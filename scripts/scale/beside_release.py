@@ -38,9 +38,6 @@ class Members(Peers):
     def __init__(self, program: Path, at: Path) -> None:
         super().__init__(program.resolve(), at)
         self.env["CALOTYPE_TEST_CHEAP_PASSWORDS"] = "1"
-        # The index and the check of files would begin after 30 s, in the middle of some measurement.
-        for variable in "CALOTYPE_TEST_INDEX_MS", "CALOTYPE_TEST_CHECK_MS":
-            self.env[variable] = str(1000 * WAIT_SECONDS_MAX)
         self.times: dict[str, list[float]] = defaultdict(list)
 
     def switch_on(self, user: str) -> None:

@@ -28,7 +28,8 @@ mod music;
 mod object_server;
 mod object_store;
 mod older;
-#[path = "../../../peer/tests/world/output.rs"]
+#[allow(unreachable_pub, reason = "the file belongs to a library")]
+#[path = "../../../peer/tests/testkit/src/output.rs"]
 mod output;
 mod proxy;
 mod read_back;

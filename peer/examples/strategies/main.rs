@@ -25,7 +25,8 @@ use cli::api::{
 use cli::control::lines::Event;
 
 mod chart;
-#[path = "../../tests/world/socket.rs"]
+#[allow(unreachable_pub, reason = "the file belongs to a library")]
+#[path = "../../tests/testkit/src/socket.rs"]
 mod socket;
 
 /// Images in an album, unless told otherwise.

@@ -31,7 +31,9 @@ use cli::ui::help::HelpPages;
 use cli::ui::{Paint, Ui, offers};
 use cli::up::Up;
 use cli::{Cli, Color, Context, GlobalFlags, ShellCommand};
+use node::Periods;
 use perform::CommandError;
+use platform::surroundings;
 
 mod add_vault;
 mod apply;
@@ -147,14 +149,14 @@ impl Invocation {
     }
 }
 
-pub fn main() -> ExitCode {
+pub(crate) fn main(periods: Periods) -> ExitCode {
     terminal::time::use_local();
     let words: Vec<OsString> = std::env::args_os().collect();
-    ExitCode::from(run(words))
+    ExitCode::from(run(words, periods))
 }
 
 /// Runs the program with these arguments. Returns the exit code.
-fn run(words: Vec<OsString>) -> u8 {
+pub fn run(words: Vec<OsString>, periods: Periods) -> u8 {
     // If the flags cannot be read, the failure is still printed as JSON if `--json` is among them.
     let wants_json = words.iter().any(|word| word == "--json");
     let typed_words =
@@ -175,10 +177,10 @@ fn run(words: Vec<OsString>) -> u8 {
             let scope = offers::LineScope::of_words(&typed_words());
             let ui = Ui { scope, ..Ui::new(wants_json, Spelling::Shell, Color::Auto) };
             let failure = cli::usage::failure_of_line(&error, &typed_words(), Spelling::Shell);
-            return second_reading::run_again_in_shell(&typed_words(), failure, &ui);
+            return second_reading::run_again_in_shell(&typed_words(), failure, periods, &ui);
         }
     };
-    let (invocation, command) = match read_invocation(cli, parsed_line) {
+    let (invocation, command) = match read_invocation(cli, parsed_line, periods) {
         Ok(invocation_and_command) => invocation_and_command,
         Err(failure) => return report_failure(&Ui::new(wants_json, Spelling::Shell, Color::Auto), &failure),
     };
@@ -186,7 +188,7 @@ fn run(words: Vec<OsString>) -> u8 {
         Some(ShellCommand::Common(command)) => {
             match command.into_task(&invocation.context(&invocation.flags)) {
                 Err(failure) => {
-                    Ok(second_reading::run_again_in_shell(&typed_words(), failure, &invocation.ui()))
+                    Ok(second_reading::run_again_in_shell(&typed_words(), failure, periods, &invocation.ui()))
                 }
                 task => oneshot::run_task(&invocation, task),
             }
@@ -216,8 +218,12 @@ fn run(words: Vec<OsString>) -> u8 {
 }
 
 /// Reads the settings and starts logging. Also returns the command, if one was given.
-fn read_invocation(cli: Cli, parsed_line: ParsedLine) -> Result<(Invocation, Option<ShellCommand>)> {
-    let cwd = std::env::current_dir().map_err(|e| {
+fn read_invocation(
+    cli: Cli,
+    parsed_line: ParsedLine,
+    periods: Periods,
+) -> Result<(Invocation, Option<ShellCommand>)> {
+    let cwd = surroundings::current_folder().map_err(|e| {
         let hint = "go to another folder first";
         Failure::new(Code::Usage, format!("the current folder cannot be used: {e}"), hint)
     })?;
@@ -236,6 +242,7 @@ fn read_invocation(cli: Cli, parsed_line: ParsedLine) -> Result<(Invocation, Opt
         _ => cli.node.clone(),
     };
     let settings = Settings::read(&cli.process, &node_flags, &cwd, &platform::dirs::own_variable)?;
+    let settings = Settings { periods, ..settings };
     let is_service = match &cli.command {
         Some(ShellCommand::Up(_)) => true,
         Some(ShellCommand::Household(arguments)) => matches!(arguments.action, Some(HouseholdAction::Run)),
@@ -272,7 +279,7 @@ fn read_invocation(cli: Cli, parsed_line: ParsedLine) -> Result<(Invocation, Opt
 /// Starts logging to stderr, as CALOTYPE_LOG and the number of `-v` say. If neither is given, `default_filter` says what to
 /// log. Only services have one, and other commands log nothing.
 fn start_logging(verbosity: u8, default_filter: Option<&str>) {
-    let filter_set = std::env::var("CALOTYPE_LOG").ok().filter(|f| !f.is_empty());
+    let filter_set = surroundings::text_variable("CALOTYPE_LOG").filter(|f| !f.is_empty());
     let filter = match (filter_set, verbosity) {
         (Some(filter), _) => filter,
         (None, 0) => match default_filter {
@@ -310,12 +317,20 @@ impl std::io::Write for LogWriter {
 /// Runs asynchronous work to its end.
 fn block_on<T>(work: impl Future<Output = Result<T>>) -> Result<T> {
     let mut builder = tokio::runtime::Builder::new_multi_thread();
+    let given = surroundings::given();
+    builder.on_thread_start(move || surroundings::give(given.clone()));
+
     let runtime = builder.thread_stack_size(THREAD_STACK_BYTES).enable_all().build().map_err(|e| {
         let hint = "end other programs and try again";
         Failure::new(Code::Internal, format!("no threads to work with: {e}"), hint)
     })?;
     let result = runtime.block_on(work);
-    runtime.shutdown_background();
+
+    match surroundings::given() {
+        // The process goes on, so its end will not close the files and sockets that tasks still have.
+        Some(_) => drop(runtime),
+        None => runtime.shutdown_background(),
+    }
     result
 }
 

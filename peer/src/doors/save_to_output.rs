@@ -1,7 +1,7 @@
 //! Runs `save NAME -`. The node cannot reach this process's standard output, so it saves into a private temporary folder, with all
 //! the checks of any other `save`, and the file is copied from there.
 
-use std::io::{IsTerminal as _, Write as _};
+use std::io::Write as _;
 
 use cli::api::Command as _;
 use cli::api::InAlbum;
@@ -20,7 +20,7 @@ pub(super) async fn run(
     ui: &Ui,
     stop: &CancellationToken,
 ) -> Result<(), CommandError> {
-    if ui.json || std::io::stdout().is_terminal() {
+    if ui.json || platform::surroundings::stdout().is_terminal() {
         let cause = if ui.json { "--json" } else { "a terminal" };
         let message = format!("the image cannot go to standard output with {cause}");
         return Err(Failure::new(
@@ -41,7 +41,7 @@ pub(super) async fn run(
     ui.print_message(&reply.as_show().page(ui.err, None).notes);
 
     let copy_file = move || {
-        let mut output = std::io::stdout().lock();
+        let mut output = platform::surroundings::stdout().lock();
         std::io::copy(&mut std::fs::File::open(path)?, &mut output)?;
         output.flush()
     };

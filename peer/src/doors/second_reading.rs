@@ -19,6 +19,7 @@ use cli::names::Spelling;
 use cli::resolver::RefusedLine;
 use cli::ui::Ui;
 use cli::{DoorTask, GlobalFlags, PromptCommand, ShellCommand};
+use node::Periods;
 use node::ids::AlbumLabel;
 
 /// How long a node may take to start if it is needed only for a hint.
@@ -118,7 +119,7 @@ pub(crate) async fn parse_again<T>(
 }
 
 /// For a command of the shell that has not become a task. Returns the exit code.
-pub(crate) fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) -> u8 {
+pub(crate) fn run_again_in_shell(words: &[String], failure: Failure, periods: Periods, ui: &Ui) -> u8 {
     let Some(line) = RefusedLine::new(words, Spelling::Shell, &failure) else {
         return report_failure(ui, &failure);
     };
@@ -126,7 +127,9 @@ pub(crate) fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) ->
     // The line as a whole may not be valid, but its flags say which home is meant.
 
     let flags = cli::parse_shell(with_program_name(&line.general_flags()));
-    let Some((invocation, _)) = flags.ok().and_then(|(cli, parsed)| read_invocation(cli, parsed).ok()) else {
+    let Some((invocation, _)) =
+        flags.ok().and_then(|(cli, parsed)| read_invocation(cli, parsed, periods).ok())
+    else {
         return report_failure(ui, &failure);
     };
 
@@ -135,7 +138,7 @@ pub(crate) fn run_again_in_shell(words: &[String], failure: Failure, ui: &Ui) ->
     let ui = &Ui { scope: invocation.scope.clone(), ..ui.clone() };
 
     match block_on(Place::new(&invocation, None).resolve(line, failure)) {
-        Ok(resolved) => super::run(with_program_name(&resolved)),
+        Ok(resolved) => super::run(with_program_name(&resolved), periods),
         Err(failure) => report_failure(ui, &failure),
     }
 }

@@ -3,10 +3,11 @@
 use std::collections::BTreeSet;
 use std::process::Stdio;
 
+use crate::world::periods::ENDLESS_GRANT_WAIT;
 use serde_json::Value;
 
 use crate::world::output::Capture as _;
-use crate::world::{ENDLESS_GRANT_WAIT, PATIENCE, World, bmp, wait_for};
+use crate::world::{PATIENCE, World, bmp, wait_for};
 
 /// These keys, and no `null` where a value is promised.
 fn keys(value: &Value, promised: &str) {
@@ -219,7 +220,8 @@ fn entering_waits_for_a_grant_under_way() {
     let world = World::new();
     let (alice, bob) = (world.home("alice"), world.home("bob"));
     let alice_up = world.up("alice", &["--register"]);
-    let bob_up = bob.up_with(&["--user", "bob", "--password-file", "pw", "--register"], &ENDLESS_GRANT_WAIT);
+    let bob_up =
+        bob.with_periods(ENDLESS_GRANT_WAIT).up(&["--user", "bob", "--password-file", "pw", "--register"]);
     alice.ok(&["create-album", "trip"]);
     let enter =
         bob.command(&["enter-album", "trip"]).stdout(Stdio::piped()).stderr(Stdio::piped()).spawn().unwrap();

@@ -4,7 +4,9 @@ use std::io::{BufRead as _, BufReader, Read as _, Write as _};
 use std::net::TcpListener;
 use std::process::{Child, Command, Stdio};
 
+use node::Periods;
 use rustix::process::{Pid, Signal, kill_process};
+use std::time::Duration;
 
 use crate::readers::are_installed;
 use crate::world::namespace::is_in_namespace;
@@ -91,12 +93,9 @@ fn up_with_notices(world: &World, server: &TcpListener) -> Up {
     let setting =
         format!("notify_url = 'http://ann:p%40ss@{}/family?priority=low'", server.local_addr().unwrap());
     std::fs::write(config.join("calotype/config.toml"), setting).unwrap();
-    let variables = [
-        ("CALOTYPE_NO_DESKTOP", ""),
-        ("CALOTYPE_TEST_NOTICE_MS", "50"),
-        ("XDG_CONFIG_HOME", config.to_str().unwrap()),
-    ];
-    world.home("alice").up_with(&[], &variables)
+    let variables = [("CALOTYPE_NO_DESKTOP", ""), ("XDG_CONFIG_HOME", config.to_str().unwrap())];
+    let periods = Periods { notices: Duration::from_millis(50), ..Periods::USUAL };
+    world.home("alice").with_periods(periods).up_with(&[], &variables)
 }
 
 /// Answers the next request with a status. Returns the lines of its head, and its body.

@@ -8,8 +8,9 @@ use cli::control::lines::request_line;
 use crdt::id::{AlbumId, BlobHash};
 use engine::wire::{Answer, Call, RefusalCode, decode_answer, encode_call};
 
-use crate::faults::liar::{Liar, device_of, forge, message};
 use crate::world::{Control, Home, Up, World, number, wait_for};
+use testkit::liar::forge;
+use testkit::liar::{Liar, device_of, message};
 
 /// What a flood may cost the one who is flooded.
 const MEMORY: u64 = 32 << 20;

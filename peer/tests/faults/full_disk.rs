@@ -158,7 +158,7 @@ fn a_film_that_does_not_fit_hinders_nothing_else() {
     with_small_disk(|world| {
         let peers = world.trip(&["alice", "bob"]);
         let (alice, bob) = (world.home("alice"), world.home("bob"));
-        crate::images::films::write_film(&world.path("long.mov"), store::BLOB_BYTES_MAX + 1);
+        testkit::films::write_film(&world.path("long.mov"), store::BLOB_BYTES_MAX + 1);
         let import = bob.run(&["add-image", "long.mov"], "");
         assert!(import.code != 0 && import.err.contains("disk full"), "{import:?}");
         assert_eq!(std::fs::read_dir(world.path("bob/tmp")).unwrap().count(), 0);

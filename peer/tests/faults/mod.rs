@@ -9,8 +9,6 @@ mod full_disk;
 pub(crate) mod helpers;
 mod homes;
 mod kills;
-pub(crate) mod liar;
-mod merging_backups;
 mod rescue;
 #[cfg(target_os = "linux")]
 mod rest;

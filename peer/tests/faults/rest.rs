@@ -3,8 +3,11 @@
 use std::path::Path;
 
 use crate::world::{Up, World, wait_for};
+use node::Periods;
+use std::time::Duration;
 
-const ENDLESS_REST: [(&str, &str); 1] = [("CALOTYPE_TEST_REST_MS", "1500")];
+const ENDLESS_REST: Periods =
+    Periods { endless_rest_after: Some(Duration::from_millis(1500)), ..Periods::USUAL };
 
 /// A resting node has the system watch its sockets and the gallery's record.
 fn watch_count(peer: &Up) -> usize {
@@ -18,7 +21,7 @@ fn a_resting_node_notices_other_processes_and_its_peers() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob"]);
     assert_eq!(peers.remove(1).end(), 0);
-    let bob = world.home("bob").up_with(&[], &ENDLESS_REST);
+    let bob = world.home("bob").with_periods(ENDLESS_REST).up(&[]);
     world.sync(&["alice", "bob"]);
 
     wait_for("the rest", || (watch_count(&bob) >= 2).then_some(()));

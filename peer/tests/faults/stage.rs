@@ -5,8 +5,8 @@ use crdt::Author;
 use crdt::id::{AlbumId, Incarnation};
 use serde_json::{Value, json};
 
-use crate::faults::liar::{Liar, certificate_of, device_of};
 use crate::world::{World, wait_for};
+use testkit::liar::{Liar, certificate_of, device_of};
 
 const USERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -3,9 +3,9 @@
 use crdt::id::{AlbumId, BlobHash};
 use serde_json::{Value, json};
 
-use crate::faults::liar::{Liar, device_of};
 use crate::world::output::Capture as _;
 use crate::world::{Up, World, bitmap, wait_for};
+use testkit::liar::{Liar, device_of};
 
 fn album_of(world: &World) -> AlbumId {
     let list = world.home("alice").json(&["list"]);

@@ -3,8 +3,8 @@
 use net::DialError;
 use serde_json::json;
 
-use crate::faults::liar::{Liar, device_of};
 use crate::world::{World, wait_for};
+use testkit::liar::{Liar, device_of};
 
 /// What version 0.1.2 says of itself when a link begins.
 const HELLO: &str = r#"{"label":"attic","albums":true,"swarm":true,"purges":true,"index":true,"own-albums":true,"vaults":true,"shut-out":true,"version":"0.1.2"}"#;

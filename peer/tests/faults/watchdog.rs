@@ -3,6 +3,7 @@
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
+use node::Periods;
 use node::run::watchdog::{HUNG_EXIT_CODE, Pace};
 use node::{CentralChoice, Config};
 use rustix::process::Signal;
@@ -10,7 +11,7 @@ use rustix::process::Signal;
 use crate::world::{World, number, one_digest, wait_for};
 
 /// A pace that calls a process hung after 1 s.
-const PACE: (&str, Duration) = ("25:40", Duration::from_secs(1));
+const PACE: Pace = Pace { period: Duration::from_millis(25), ticks: 40 };
 
 /// Bob's process is stopped (a closed lid, a debugger) for longer than his watchdog bears, `PEER_FROZEN_S` (2 s), while the
 /// others edit: each of their edits is acknowledged and reaches the other as if he were not there. He goes on as the same
@@ -20,13 +21,13 @@ fn a_frozen_peer_holds_nobody_up_and_goes_on() {
     let world = World::new();
     let mut peers = world.trip(&["alice", "bob", "carol"]);
     assert_eq!(peers.remove(1).end(), 0);
-    let mut bob = world.home("bob").up_with(&[], &[("CALOTYPE_TEST_WATCHDOG", PACE.0)]);
+    let mut bob = world.home("bob").with_periods(Periods { watchdog: PACE, ..Periods::USUAL }).up(&[]);
     world.sync(&["alice", "bob", "carol"]);
     let (alice, carol) = (peers[0].control(), peers[1].control());
     bob.signal(Signal::STOP);
     let frozen = Instant::now();
     let bound = Duration::from_secs(number("PEER_FROZEN_S", 2));
-    assert!(bound > PACE.1);
+    assert!(bound > PACE.period * PACE.ticks);
     for number in 0.. {
         let name = format!("{number}.jpg");
         let (from, to) = if number % 2 == 0 { (&alice, &carol) } else { (&carol, &alice) };
@@ -100,7 +101,7 @@ fn hang(dir: std::path::PathBuf) {
         share_work: false,
         strip_gps: node::StripGps::default(),
         decoder: decoder::Decoder::own(),
-        watchdog: Pace { period: Duration::from_millis(5), ticks: 20 },
+        periods: Periods { watchdog: Pace { period: Duration::from_millis(5), ticks: 20 }, ..Periods::USUAL },
     };
     let runtime = tokio::runtime::Builder::new_current_thread().enable_all().build().unwrap();
     runtime.block_on(async {

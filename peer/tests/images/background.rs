@@ -3,9 +3,9 @@
 use codec::{Media, Metadata};
 use filters::{Channels, Raster, Samples};
 
-use crate::images::clips::gif;
 use crate::world::terminal::Person;
 use crate::world::{World, wait_for};
+use testkit::clips::gif;
 
 /// Pixels of the photo: one on the astronaut's suit, and one on the wall behind her.
 const PERSON: usize = 42 * 64 + 20;

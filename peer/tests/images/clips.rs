@@ -1,47 +1,15 @@
 //! Clips from outside: filtered frame by frame from file to file and in an album.
 
 use std::fs::Permissions;
-use std::io::Cursor;
 use std::os::unix::fs::PermissionsExt as _;
 
-use codec::clip::{ClipInfo, GifWriter, frame, rgba};
-use codec::{Clip, ClipLimits, ClipWriter, Limits};
-use filters::{Raster, Recipe};
+use codec::clip::{ClipInfo, rgba};
+use codec::{ClipLimits, Limits};
+use filters::Recipe;
 
 use crate::world::output::Capture as _;
 use crate::world::{World, wait_for};
-
-/// A square that moves over a background in few colours.
-fn drawn(size: (u32, u32), at: u32) -> Raster {
-    let pixel = |n: u32| {
-        let (x, y) = (n % size.0, n / size.0);
-        if (at..at + 4).contains(&x) && y % 9 < 4 {
-            [250, 200, 0, 255]
-        } else {
-            [(x % 32 * 8) as u8, 60, 90, 255]
-        }
-    };
-    frame(size, (0..size.0 * size.1).flat_map(pixel).collect())
-}
-
-pub(crate) fn gif(size: (u32, u32), frames: u32, ms: u32) -> Vec<u8> {
-    let mut file = Cursor::new(Vec::new());
-    let mut writer = GifWriter::new(&mut file, Some(2));
-    (0..frames).for_each(|at| writer.add(&drawn(size, at), ms).unwrap());
-    writer.finish().unwrap();
-    drop(writer);
-    file.into_inner()
-}
-
-pub(crate) fn read(file: &[u8]) -> (ClipInfo, Vec<Vec<u8>>) {
-    let mut clip = Clip::open(file, &Limits::default(), &ClipLimits::default()).unwrap();
-    let mut frames = Vec::new();
-    while clip.next_frame().unwrap().is_some() {
-        frames.push(clip.pixels().to_vec());
-    }
-    assert_eq!(clip.damaged, None);
-    (clip.info, frames)
-}
+use testkit::clips::{drawn, gif, read};
 
 /// Each frame is filtered, time and loops stay; a still picture is of the first frame. Threads and tiles do not show.
 #[test]

@@ -6,10 +6,10 @@ use std::process::Command;
 
 use serde_json::{Value, json};
 
-use crate::find::places::{COLOSSEUM, listed, photo};
 use crate::readers::{are_installed, output_of};
 use crate::world::terminal::Person;
 use crate::world::{World, wait_for};
+use testkit::places::{COLOSSEUM, listed, photo};
 
 const PAGE: &str = include_str!("../../../docs/guide/deliver.md");
 const MEMBERS: [&str; 4] = ["alice", "ben", "cleo", "dan"];

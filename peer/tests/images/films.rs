@@ -1,27 +1,15 @@
 //! Films that are too long to be in memory: added, sent, resumed, saved and exported.
 
 use std::fs::File;
-use std::io::Write as _;
 use std::os::unix::fs::FileExt as _;
 use std::path::Path;
 
 use store::{BLOB_BYTES_MAX, CHUNK_BYTES, FILM_BYTES_MAX};
 
 use crate::world::{World, wait_for};
+use testkit::films::write_film;
 
 const MEMORY_BYTES_MAX: u64 = 150_000_000;
-
-/// A phone's film, which a box of pictures makes `size` bytes long. Most of it is a hole. A location follows it.
-pub(crate) fn write_film(path: &Path, size: u64) {
-    let sample =
-        Path::new(env!("CARGO_MANIFEST_DIR")).join("../crates/media/codec/tests/media/hevc-rotated.mov");
-    let start = std::fs::read(sample).unwrap();
-    let end = b"\0\0\0\x26udta\0\0\0\x1e\xa9xyz\0\x12\x15\xc7+46.9480+007.4474/";
-    let pictures_bytes = size - (start.len() + end.len()) as u64;
-    let mut file = File::create(path).unwrap();
-    file.write_all(&[&start[..], b"\0\0\0\x01mdat", &pictures_bytes.to_be_bytes()].concat()).unwrap();
-    file.write_all_at(end, size - end.len() as u64).unwrap();
-}
 
 fn hash_of(mut bytes: impl std::io::Read) -> String {
     blake3::Hasher::new().update_reader(&mut bytes).unwrap().finalize().to_hex().to_string()

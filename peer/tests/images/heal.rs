@@ -5,7 +5,10 @@ use std::path::{Path, PathBuf};
 
 use crate::world::output::Capture as _;
 use crate::world::{self, World, wait_for};
+use node::Periods;
 use serde_json::Value;
+use std::time::Duration;
+use testkit::set_ups::stored_file;
 
 /// Flips in one run; the nightly run asks for more.
 fn flips() -> u64 {
@@ -128,11 +131,6 @@ fn what_rots_is_noticed_where_it_is_read() {
     assert_eq!(bob.run(&["fsck"], "").code, 0, "all of it was healed");
 }
 
-pub(super) fn stored_file(world: &World, home: &str, bytes: &[u8]) -> PathBuf {
-    let hash = blake3::hash(bytes).to_hex().to_string();
-    world.path(home).join("blobs").join(&hash[..2]).join(&hash)
-}
-
 #[test]
 fn fsck_works_beside_a_running_node() {
     let world = World::new();
@@ -168,7 +166,7 @@ fn fsck_works_beside_a_running_node() {
 }
 
 /// Makes the check in spare time begin at once, and store its place after each step.
-const CHECK_AT_ONCE: [(&str, &str); 1] = [("CALOTYPE_TEST_CHECK_MS", "20")];
+const CHECK_AT_ONCE: Periods = Periods { file_check: Duration::from_millis(20), ..Periods::USUAL };
 
 #[test]
 fn what_nobody_reads_is_checked_in_spare_time_and_healed() {
@@ -178,7 +176,7 @@ fn what_nobody_reads_is_checked_in_spare_time_and_healed() {
     let (bob, wanted) = (world.home("bob"), images(&world.path("bob")));
     assert_eq!(peers.pop().unwrap().end(), 0);
     flip(&stored_file(&world, "bob", &world::bmp(1)), 17, 3);
-    let _bob = bob.up_with(&["--user", "bob", "--password-file", "pw"], &CHECK_AT_ONCE);
+    let _bob = bob.with_periods(CHECK_AT_ONCE).up(&["--user", "bob", "--password-file", "pw"]);
     let set_aside = world.path("bob/bad").join(blake3::hash(&world::bmp(1)).to_hex().as_str());
     wait_for("the check", || set_aside.exists().then_some(()));
     wait_for("the bytes", || (images(&world.path("bob")) == wanted).then_some(()));
@@ -214,7 +212,7 @@ fn the_check_goes_on_where_it_was_before_a_restart() {
     }
     files.sort();
     flip(&files[10], 0, 0);
-    let up = bob.up_with(&[], &CHECK_AT_ONCE);
+    let up = bob.with_periods(CHECK_AT_ONCE).up(&[]);
     wait_for("the first to be found", || (!files[10].exists()).then_some(()));
     up.kill();
 
@@ -226,7 +224,7 @@ fn the_check_goes_on_where_it_was_before_a_restart() {
 
     flip(&files[0], 0, 0);
     flip(&last, 0, 0);
-    let _up = bob.up_with(&[], &CHECK_AT_ONCE);
+    let _up = bob.with_periods(CHECK_AT_ONCE).up(&[]);
     wait_for("the last to be found", || (!last.exists()).then_some(()));
     assert!(files[0].exists(), "the round began anew");
 }

@@ -9,8 +9,8 @@ use codec::clip::{WebpWriter, frame};
 use rustix::process::Signal;
 use serde_json::Value;
 
-use crate::images::clips::read;
 use crate::world::{Up, World, wait_for};
+use testkit::clips::read;
 
 const USERS: [&str; 4] = ["alice", "bob", "carol", "dave"];
 

@@ -525,8 +525,8 @@ fn a_removed_member_joins_again_by_a_new_code() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
     let bob = world.home("bob");
-    super::devices::words(&world, &world.home("alice"));
-    let laptop = super::devices::recover(&world, "laptop");
+    testkit::accounts::words(&world, &world.home("alice"));
+    let laptop = testkit::accounts::recover(&world, "laptop");
     let _laptop_up = laptop.up(&[]);
 
     // The order of the news differs from one time to the next.

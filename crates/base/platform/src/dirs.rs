@@ -49,7 +49,7 @@ impl UserFolders<'_> {
 /// Reads a variable of this process's environment. Services often start without `HOME`, so that one then comes from the system's
 /// list of users.
 pub fn own_variable(name: &str) -> Option<OsString> {
-    let value = std::env::var_os(name);
+    let value = crate::surroundings::variable(name);
     if cfg!(windows) || name != HOME || value.as_ref().is_some_and(|home| !home.is_empty()) {
         return value;
     }
@@ -73,7 +73,7 @@ pub fn other_drives() -> Vec<PathBuf> {
         use std::os::unix::fs::MetadataExt as _;
 
         let disk_of = |path: &Path| path.symlink_metadata().map(|facts| facts.dev()).ok();
-        let user = std::env::var_os("USER").unwrap_or_default();
+        let user = crate::surroundings::variable("USER").unwrap_or_default();
         let of_user = ["/media", "/run/media"].map(|folder| Path::new(folder).join(&user));
         let places = ["/media", "/mnt", "/Volumes"].map(PathBuf::from).into_iter().chain(of_user);
         let places = std::collections::BTreeSet::from_iter(places);

@@ -19,6 +19,7 @@ pub mod sandbox;
 pub mod scratch;
 pub mod service;
 pub mod signals;
+pub mod surroundings;
 pub mod tasks;
 pub mod tcp;
 pub mod tty;

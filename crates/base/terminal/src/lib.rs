@@ -22,5 +22,5 @@ pub use paint::{Color, Paint};
 /// Writes a message, which brings its own line end, to stderr for a process that is about to end. An error in writing is
 /// ignored.
 pub fn write_last_message(message: &str) {
-    let _ = std::io::Write::write_all(&mut std::io::stderr(), message.as_bytes());
+    let _ = std::io::Write::write_all(&mut platform::surroundings::stderr().lock(), message.as_bytes());
 }

@@ -1,4 +1,4 @@
-//! The forms in which other programs write words, and the limits. `peer/tests/images/library.rs` has files that exiftool wrote.
+//! The forms in which other programs write words, and the limits. `crates/features/albums/commands/tests/suite/library` has files that exiftool wrote.
 
 use std::io::Cursor;
 

@@ -50,8 +50,42 @@ pub struct Config {
     /// Nodes of the public DHT, `HOST:PORT`, by which others are found across the internet. Empty if that is not
     /// wanted, or if the node is kept on this machine.
     pub internet: Vec<String>,
-    /// When a node that hangs is ended. Only tests change the default.
+    pub periods: Periods,
+}
+
+/// How long the node and its features wait. Only tests change the defaults.
+#[derive(Debug, Clone, Copy, PartialEq, Eq)]
+pub struct Periods {
+    /// How long a node runs before it begins work that can wait, and the pause between two looks for such work. A single command's node
+    /// ends before that.
+    pub spare_work: Duration,
+    /// The same for the check of stored files. Its place is stored as often.
+    pub file_check: Duration,
+    /// The pause between two looks for something to tell the user of.
+    pub notices: Duration,
+    /// How long a command waits for the news that the user was let into an album, which may be on its way.
+    pub grant_wait: Duration,
+    /// With this, the process rests after so long a quiet, and a rest has no end in time. A missing call of `rest::wake` then shows.
+    pub endless_rest_after: Option<Duration>,
+    /// When a node that hangs is ended.
     pub watchdog: Pace,
+}
+
+impl Periods {
+    pub const USUAL: Periods = Periods {
+        spare_work: Duration::from_secs(30),
+        file_check: Duration::from_secs(30),
+        notices: Duration::from_secs(1),
+        grant_wait: Duration::from_millis(1500),
+        endless_rest_after: None,
+        watchdog: Pace::USUAL,
+    };
+}
+
+impl Default for Periods {
+    fn default() -> Self {
+        Periods::USUAL
+    }
 }
 
 /// What the user chose for this start, as far as [`Config`] does not show it.

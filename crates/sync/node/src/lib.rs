@@ -105,7 +105,7 @@ pub use account::{EMBEDDED, account_central, account_device_name, has_account};
 pub use albums::entering::{keep_album, note_seen};
 pub use common::ProgressSender;
 pub use common::RESTART_ADVICE;
-pub use config::{CentralChoice, Config, StartChoices, strategy_name};
+pub use config::{CentralChoice, Config, Periods, StartChoices, strategy_name};
 pub use control::socket_folders::{
     control_socket_in, control_socket_path, folders_to_search, home_owner, is_private_folder,
 };

@@ -120,7 +120,7 @@ async fn start_node(
     let control_socket = socket_folders::control_socket_in(&sockets.folder());
 
     // 2. Build the node.
-    let watchdog_pace = config.watchdog;
+    let watchdog_pace = config.periods.watchdog;
     let unused_central = settle_centrals(&db, &mut config, account.as_ref(), choices)?;
     let is_logged_out = crate::account::signing_in::LOGGED_OUT.value(&db).is_some();
     let seed = random_bytes();

@@ -16,6 +16,7 @@ use hyper_rustls::{HttpsConnector, HttpsConnectorBuilder};
 use hyper_util::client::legacy::connect::{HttpConnector, dns::Name, proxy::Tunnel};
 use hyper_util::client::{legacy, proxy::matcher::Matcher};
 use hyper_util::rt::{TokioExecutor, TokioIo, TokioTimer};
+use platform::surroundings::text_variable;
 use serde::{Deserialize, Serialize};
 use tokio::net::TcpStream;
 use tower_service::Service;
@@ -65,7 +66,7 @@ impl Proxy {
     /// That of this process's environment. Lower case comes first, as in curl.
     pub fn own() -> Proxy {
         let read = |name: &str| {
-            std::env::var(name.to_lowercase()).or_else(|_| std::env::var(name)).unwrap_or_default()
+            text_variable(&name.to_lowercase()).or_else(|| text_variable(name)).unwrap_or_default()
         };
         Proxy { url: read("HTTPS_PROXY"), except: read("NO_PROXY") }
     }

@@ -165,7 +165,7 @@ pub(crate) async fn show_stage(State(gallery): GalleryState, PageAlbum(album): P
     let stage = gallery.node.ask(look).await?;
     let mut keys = keys_for_browser(&Reply::new(stage), Detail::Full)?;
 
-    let now = humantime::format_rfc3339_millis(std::time::SystemTime::now()).to_string();
+    let now = humantime::format_rfc3339_millis(platform::surroundings::now()).to_string();
     keys.insert("now".to_owned(), now.into());
     Ok(object_response(&keys))
 }

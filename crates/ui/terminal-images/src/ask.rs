@@ -3,7 +3,7 @@
 //! Answers arrive among the keys that a person types, and what was read cannot be put back. So bytes are read one by one, up to the
 //! last answer and no further, and keys that came in between are kept for whoever reads keys next.
 
-use std::io::{self, IsTerminal as _, Write as _};
+use std::io::{self, Write as _};
 use std::time::{Duration, Instant};
 
 use parking_lot::{Mutex, MutexGuard};
@@ -48,8 +48,12 @@ pub enum TypedAhead {
 
 /// Asks the terminal how it can draw, if standard input and output lead to one. Nobody else may read keys meanwhile.
 pub fn ask(typed_ahead: TypedAhead) {
-    let is_decided = chosen_method(&|name| std::env::var_os(name)) == Some(Method::Colors);
-    if is_decided || knowledge().is_silent || !io::stdout().is_terminal() || !is_in_foreground() {
+    let is_decided = chosen_method(&platform::surroundings::variable) == Some(Method::Colors);
+    if is_decided
+        || knowledge().is_silent
+        || !platform::surroundings::stdout().is_terminal()
+        || !is_in_foreground()
+    {
         return;
     }
 

@@ -1,7 +1,6 @@
 //! Chooses how pictures are drawn in this terminal: by its answers, or by its environment variables if it gave none.
 
 use std::ffi::OsString;
-use std::io::{self, IsTerminal as _};
 
 use crate::answers::Answers;
 use crate::ask::last_answers;
@@ -73,9 +72,9 @@ impl Display {
     /// For standard output as it is now, by the last answers to [`ask`](crate::ask()). It asks the terminal nothing.
     pub fn of_terminal(wants_color: bool) -> Self {
         let answers = last_answers();
-        let has_terminal = io::stdout().is_terminal();
+        let has_terminal = platform::surroundings::stdout().is_terminal();
         let method =
-            Method::choose(wants_color, has_terminal, answers.as_ref(), &|name| std::env::var_os(name));
+            Method::choose(wants_color, has_terminal, answers.as_ref(), &platform::surroundings::variable);
         let answers = answers.unwrap_or_default();
 
         // The system's figure follows a change of the font's size, but tmux makes one up if it has none.
@@ -99,7 +98,7 @@ impl Display {
 
     /// `None` if the terminal shows real pixels, or the user has chosen half blocks.
     pub fn coarseness(&self) -> Option<Coarseness> {
-        if self.method.has_real_pixels() || chosen_method(&|name| std::env::var_os(name)).is_some() {
+        if self.method.has_real_pixels() || chosen_method(&platform::surroundings::variable).is_some() {
             return None;
         }
         let has_tmux_answered = last_answers().is_some_and(|answers| answers.is_tmux());
@@ -135,7 +134,7 @@ impl Display {
         if !self.method.has_real_pixels() {
             return self;
         }
-        Display::with_method(characters_by_variables(&|name| std::env::var_os(name)))
+        Display::with_method(characters_by_variables(&platform::surroundings::variable))
     }
 }
 

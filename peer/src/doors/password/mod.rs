@@ -198,7 +198,7 @@ fn read_password(
 
     let password = normalize(password, from)?;
     if let Some(remark) = password.remark() {
-        let _ = writeln!(std::io::stderr(), "warning: {remark}");
+        let _ = writeln!(platform::surroundings::stderr().lock(), "warning: {remark}");
     }
     Ok(password)
 }

@@ -4,9 +4,9 @@ use serde_json::{Value, json};
 
 use super::Gallery;
 use super::acts::{alone, these};
-use crate::images::stacks::add_stacks;
-use crate::images::stacks::edits::{recipe_of, run};
 use crate::world::{World, bitmap};
+use testkit::stacks::add_stacks;
+use testkit::stacks::{recipe_of, run};
 
 #[test]
 fn a_save_keeps_what_has_come_since_the_editor_was_opened_and_asks_on_a_clash() {

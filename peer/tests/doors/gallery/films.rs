@@ -5,9 +5,9 @@ use std::process::Command;
 
 use super::Gallery;
 use super::acts::{alone, these};
-use crate::images::films::write_film;
 use crate::readers::{are_installed, output_of};
 use crate::world::{Home, World, wait_for};
+use testkit::films::write_film;
 
 /// Writes the settings of all programs that start from now on.
 pub(super) fn set_for_all(world: &World, settings: &str) {

@@ -11,10 +11,10 @@ use super::curl::{Curl, host_of, origin_of, text};
 use super::pairing::WRONG_LINKS_MAX;
 use super::uploads::{offer, piece_path};
 use super::{Gallery, is_open};
-use crate::images::films::write_film;
 use crate::readers::{are_installed, output_of};
 use crate::world::output::Capture as _;
 use crate::world::{self, Home, PATIENCE, Up, World, wait_for};
+use testkit::films::write_film;
 
 const GUIDE: &str = include_str!("../../../../docs/guide/guests.md");
 /// As in `crates/ui/gallery-server/src/limits.rs`.

@@ -75,7 +75,7 @@ fn a_download_has_the_names_the_credit_and_the_quality_that_an_export_has() {
 fn a_film_loses_its_place_in_a_download_as_in_an_export() {
     let world = World::new();
     let home = alone(&world);
-    crate::images::films::write_film(&world.path("film.mov"), 9 << 20);
+    testkit::films::write_film(&world.path("film.mov"), 9 << 20);
     home.ok(&["add-image", "film.mov"]);
     home.ok(&["export", "out", "--strip-gps"]);
     let exported = std::fs::read(world.path("out/film.mov")).unwrap();

@@ -1,8 +1,8 @@
 //! Clips on the page: they play, as they are and through a recipe.
 
 use super::Gallery;
-use crate::images::clips::{gif, read};
 use crate::world::World;
+use testkit::clips::{gif, read};
 
 #[test]
 fn a_clip_plays_and_a_tile_stands_still() {

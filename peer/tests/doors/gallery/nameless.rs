@@ -5,9 +5,9 @@ use std::process::Command;
 use super::Gallery;
 use super::acts::alone;
 use super::curl::{Curl, text};
-use crate::images::stacks::edits::run;
 use crate::readers::{are_installed, output_of};
 use crate::world::World;
+use testkit::stacks::run;
 
 const WORDS: [&str; 9] = [
     "-RegionInfo={RegionList=[{Name=Grandma,Type=Face,Area={X=0.5,Y=0.5,W=0.2,H=0.2}}]}",

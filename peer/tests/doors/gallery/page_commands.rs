@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::acts::{JSON, alone, these};
 use super::{Browser, Gallery, heard};
-use crate::images::stacks::add_stacks;
 use crate::world::{World, wait_for};
+use testkit::stacks::add_stacks;
 
 impl Browser<'_> {
     /// The last line of the answer. `place` is empty, or `albums/ID/`.

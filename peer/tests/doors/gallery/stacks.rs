@@ -4,9 +4,9 @@ use serde_json::json;
 
 use super::acts::{JSON, alone, these};
 use super::{Gallery, heard};
-use crate::images::clips::gif;
-use crate::images::stacks::add_stacks;
 use crate::world::World;
+use testkit::clips::gif;
+use testkit::stacks::add_stacks;
 
 #[test]
 fn the_page_lists_downloads_removes_and_restores_a_stack_as_one() {

@@ -4,8 +4,8 @@ use serde_json::{Value, json};
 
 use super::acts::{JSON, alone, these};
 use super::{Browser, Gallery};
-use crate::images::stacks::add_stacks;
 use crate::world::{World, wait_for};
+use testkit::stacks::add_stacks;
 
 /// As in `crates/ui/gallery-server/src/limits.rs`.
 const PAGE_TILES_MAX: usize = 500;

@@ -8,8 +8,8 @@ use serde_json::{Value, json};
 use super::acts::{BYTES, JSON, alone};
 use super::films::set_for_all;
 use super::{Answer, Browser, Gallery};
-use crate::images::films::write_film;
 use crate::world::{self, World, wait_for};
+use testkit::films::write_film;
 
 /// As in `crates/ui/gallery-server/src/limits.rs`.
 const PIECE_BYTES_MAX: usize = 4 << 20;

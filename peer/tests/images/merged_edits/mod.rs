@@ -1,6 +1,6 @@
 //! Three or four members edit one photo, save from editors that have been open for a while, undo, remove and restore the photo,
 //! restart, and exchange their ops in any order. They use real albums, and the real rules for merging and for what is shown. Only the
-//! pictures are not made: a file is the hash of its recipe. `stacks/merged.rs` has the tests with processes. Each new box is
+//! pictures are not made: a file is the hash of its recipe. The tests of `editing` have whole nodes. Each new box is
 //! checked against marked pixels (`changes.rs`).
 //!
 //! `MERGE_CASES` sets the number of histories, and `MERGE_SEED` selects other ones.

@@ -90,7 +90,10 @@ pub fn seeds() -> Vec<Seed> {
     let lightroom = list("..", &[("ä.jpg", "1"), ("ä.nef", "2"), ("Ä.xmp", &xmp), ("ä.aae", "3")]);
     vec![
         seed("archive", pack(lightroom.as_bytes(), CompressionMethod::Stored)),
-        seed("deflate64", include_bytes!("../../../../peer/tests/images/library/deflate64.zip")),
+        seed(
+            "deflate64",
+            include_bytes!("../../../../crates/features/albums/commands/tests/suite/library/deflate64.zip"),
+        ),
         seed("lightroom", lightroom),
         seed("google", list("Takeout/Google Photos/Rome", &google)),
         seed(

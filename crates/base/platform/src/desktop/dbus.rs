@@ -40,7 +40,9 @@ struct SessionBus {
 
 impl SessionBus {
     async fn connect() -> Result<Self> {
-        let mut connection = match ["DBUS_SESSION_BUS_ADDRESS", "XDG_RUNTIME_DIR"].map(std::env::var_os) {
+        let mut connection = match ["DBUS_SESSION_BUS_ADDRESS", "XDG_RUNTIME_DIR"]
+            .map(crate::surroundings::variable)
+        {
             // A service that starts with the machine may not have been told the address.
             [None, Some(folder)] => {
                 let stream = UnixStream::connect(Path::new(&folder).join("bus"));

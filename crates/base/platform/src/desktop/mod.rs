@@ -17,7 +17,7 @@ const ANSWER_WAIT: Duration = Duration::from_secs(20);
 
 /// Whether [`OFF_VARIABLE`] is set.
 pub fn is_off() -> bool {
-    std::env::var_os(OFF_VARIABLE).is_some_and(|value| !value.is_empty())
+    crate::surroundings::variable(OFF_VARIABLE).is_some_and(|value| !value.is_empty())
 }
 
 /// Shows a text without control characters. Markup in it stays text.

@@ -83,7 +83,7 @@ pub const FOLDER_VARIABLE: &str = "XDG_RUNTIME_DIR";
 
 /// The user's own folder for sockets, if this process's environment names one.
 pub fn named_socket_folder() -> Option<PathBuf> {
-    std::env::var_os(FOLDER_VARIABLE).map(PathBuf::from)
+    crate::surroundings::variable(FOLDER_VARIABLE).map(PathBuf::from)
 }
 
 /// The folder for sockets that the system gives a user while they are logged in.

@@ -157,7 +157,7 @@ pub fn allow_open_files(wanted: u64) -> io::Result<()> {
 
 /// Whether a window that is opened can be seen. Without a screen, xdg-open would start a browser within the terminal.
 pub fn has_screen() -> bool {
-    let is_set = |name| std::env::var_os(name).is_some_and(|value| !value.is_empty());
+    let is_set = |name| crate::surroundings::variable(name).is_some_and(|value| !value.is_empty());
     cfg!(target_os = "macos") || is_set("DISPLAY") || is_set("WAYLAND_DISPLAY")
 }
 

@@ -61,7 +61,7 @@ pub enum Starts {
 
 /// The service with this name, which is of ASCII letters, digits and `-`. `None` if nothing here runs services, as in a container.
 pub fn named(name: &str) -> Option<Box<dyn Service>> {
-    let test_system = std::env::var_os(TEST_SYSTEM).map(PathBuf::from);
+    let test_system = crate::surroundings::variable(TEST_SYSTEM).map(PathBuf::from);
     #[cfg(windows)]
     return test_system.is_none().then(|| Box::new(run_key::RunKey::new(name)) as _);
     #[cfg(unix)]
@@ -89,7 +89,7 @@ pub fn restart_without_window() -> io::Result<bool> {
 /// them, or else its own.
 pub fn lasting_program_path() -> io::Result<PathBuf> {
     let own = crate::dirs::canonical(&std::env::current_exe()?)?;
-    let folders = std::env::var_os("PATH").unwrap_or_default();
+    let folders = crate::surroundings::variable("PATH").unwrap_or_default();
     let is_own =
         |path: &PathBuf| path.is_absolute() && crate::dirs::canonical(path).is_ok_and(|it| it == own);
     let name = own.file_name().map(Path::new).unwrap_or(&own);
@@ -116,7 +116,7 @@ pub fn line_for_cron(words: &[String]) -> String {
 /// Whether this process is root's by `sudo`.
 pub fn is_under_sudo() -> bool {
     #[cfg(unix)]
-    return rustix::process::geteuid().is_root() && std::env::var_os("SUDO_USER").is_some();
+    return rustix::process::geteuid().is_root() && crate::surroundings::variable("SUDO_USER").is_some();
     #[cfg(windows)]
     false
 }

@@ -1,17 +1,28 @@
 //! The signals of Unix.
 
 use std::io;
+use std::sync::Arc;
 
 use tokio::signal::unix::{self, SignalKind};
 
 use super::Signal;
+use crate::surroundings::{self, Surroundings};
 
 /// Listens for some signals. From the start of that, they no longer end the process.
-pub struct Signals(Vec<unix::Signal>);
+pub struct Signals {
+    of_system: Vec<unix::Signal>,
+    /// Surroundings whose request to end counts as a signal.
+    given: Option<Arc<Surroundings>>,
+}
 
 impl Signals {
     /// Needs a tokio runtime.
     pub fn listen(signals: &[Signal]) -> io::Result<Self> {
+        if let Some(given) = surroundings::given() {
+            let hears_request = signals.iter().any(|signal| matches!(signal, Signal::Terminate));
+            return Ok(Signals { of_system: Vec::new(), given: hears_request.then_some(given) });
+        }
+
         let listen = |signal: &Signal| {
             unix::signal(match signal {
                 Signal::Interrupt => SignalKind::interrupt(),
@@ -20,14 +31,19 @@ impl Signals {
                 Signal::TerminalResized => SignalKind::window_change(),
             })
         };
-        signals.iter().map(listen).collect::<io::Result<_>>().map(Signals)
+        let of_system = signals.iter().map(listen).collect::<io::Result<_>>()?;
+        Ok(Signals { of_system, given: None })
     }
 
     /// Waits for any of them. Returns at once if one came since the last call. No signal is lost if the future is dropped.
     pub async fn received(&mut self) {
         use std::task::Poll;
+
+        if let Some(given) = &self.given {
+            return given.request_to_end.notified().await;
+        }
         std::future::poll_fn(|context| {
-            let has_come = self.0.iter_mut().any(|signal| signal.poll_recv(context).is_ready());
+            let has_come = self.of_system.iter_mut().any(|signal| signal.poll_recv(context).is_ready());
             if has_come { Poll::Ready(()) } else { Poll::Pending }
         })
         .await;

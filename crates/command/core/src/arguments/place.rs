@@ -2,6 +2,7 @@
 
 use std::io::Read as _;
 
+use platform::surroundings::text_variable as variable;
 use remote::Fingerprint;
 use remote::{Address, Credentials, Place};
 
@@ -17,10 +18,6 @@ pub struct PlaceFlags {
     /// Read USER:PASSWORD of a share, or KEY:SECRET of a bucket, from FILE
     #[arg(long, value_name = "FILE", requires = "place")]
     pub secret_file: Option<PathBuf>,
-}
-
-fn variable(name: &str) -> Option<String> {
-    std::env::var(name).ok()
 }
 
 pub fn typed_address(typed: &str, endpoint: Option<&str>, context: &Context<'_>) -> Result<Address> {

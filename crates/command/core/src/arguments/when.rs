@@ -11,7 +11,7 @@ const TIME_FORMATS: &str = "write a date (2026-01-31), a date and time (2026-01-
 
 /// Reads a point in time by the clock of this machine; returns milliseconds since 1970.
 pub fn parse_since(text: &str) -> Result<u64, String> {
-    let now = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
+    let now = platform::surroundings::now().duration_since(SystemTime::UNIX_EPOCH);
     parse_time(text, now.unwrap_or_default().as_secs()).map_err(str::to_owned)
 }
 

@@ -1,6 +1,5 @@
 //! The size of the terminal on stdout, and whether a command can fill it.
 
-use std::io::{self, IsTerminal as _};
 use std::sync::atomic::{AtomicBool, Ordering};
 
 /// The size of an imitated terminal, on which nothing is cut.
@@ -15,7 +14,7 @@ pub fn imitate_terminal() {
 
 /// Whether a person reads stdout, and not a program that needs every row.
 pub fn is_for_person() -> bool {
-    IMITATES_TERMINAL.load(Ordering::Relaxed) || io::stdout().is_terminal()
+    IMITATES_TERMINAL.load(Ordering::Relaxed) || platform::surroundings::stdout().is_terminal()
 }
 
 /// Columns and rows of the terminal on stdout; `None` if stdout is no terminal, or the terminal does not say.
@@ -23,12 +22,12 @@ pub fn terminal_size() -> Option<(usize, usize)> {
     if IMITATES_TERMINAL.load(Ordering::Relaxed) {
         return Some(IMITATED_SIZE);
     }
-    platform::tty::size(io::stdout()).filter(|(columns, rows)| *columns > 0 && *rows > 0)
+    platform::tty::size(platform::surroundings::stdout()).filter(|(columns, rows)| *columns > 0 && *rows > 0)
 }
 
 /// Whether the terminal cannot move its cursor.
 pub fn is_dumb() -> bool {
-    std::env::var_os("TERM").is_none_or(|term| term.is_empty() || term == "dumb")
+    platform::surroundings::variable("TERM").is_none_or(|term| term.is_empty() || term == "dumb")
 }
 
 /// Whether stdout is a terminal that tells its size and can move its cursor.

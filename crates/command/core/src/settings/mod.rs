@@ -20,7 +20,6 @@ use std::time::Duration;
 
 use decoder::Decoder;
 use node::discovery::internet::open_port::RouterSettings;
-use node::run::watchdog::Pace;
 use node::{CentralChoice, EMBEDDED, StartChoices};
 use serde::Serialize;
 use terminal::Color;
@@ -84,6 +83,8 @@ pub struct Settings {
     pub notify_url: WithOrigin<Option<remote::ntfy::Topic>>,
     /// The file that was read, or would be if it existed.
     pub file: PathBuf,
+    /// These come from whoever starts the program, and not from the user.
+    pub periods: node::Periods,
 }
 
 impl Settings {
@@ -163,7 +164,8 @@ impl Settings {
     /// network may connect.
     pub fn start_choices(&self) -> StartChoices {
         // In tests on one machine, another address of it stands for the local network.
-        let test_address = std::env::var("CALOTYPE_TEST_LAN").ok().and_then(|ip| ip.parse().ok());
+        let test_address =
+            platform::surroundings::text_variable("CALOTYPE_TEST_LAN").and_then(|ip| ip.parse().ok());
         StartChoices {
             is_central_chosen: self.central.origin != Origin::Default,
             lan_address: self.lan.value.then(|| test_address.unwrap_or(Ipv4Addr::UNSPECIFIED.into())),
@@ -173,7 +175,7 @@ impl Settings {
     /// The configuration of the node that this process starts.
     pub fn node_config(&self, lock_wait: Duration) -> node::Config {
         // Tests that set this variable have no internet.
-        let is_test = std::env::var_os("CALOTYPE_TEST_LAN").is_some();
+        let is_test = platform::surroundings::variable("CALOTYPE_TEST_LAN").is_some();
         node::Config {
             home: self.home.value.clone(),
             decoder: Decoder::own(),
@@ -193,8 +195,8 @@ impl Settings {
             verify: self.verify.value,
             share_work: self.share_work.value,
             strip_gps: node::StripGps::in_file(self.file.clone(), self.strip_gps.value),
-            anti_entropy: std::env::var_os("CALOTYPE_TEST_GOSSIP_ONLY").is_none(),
-            watchdog: watchdog_pace(std::env::var("CALOTYPE_TEST_WATCHDOG").ok().as_deref()),
+            anti_entropy: platform::surroundings::variable("CALOTYPE_TEST_GOSSIP_ONLY").is_none(),
+            periods: self.periods,
         }
     }
 }
@@ -202,15 +204,6 @@ impl Settings {
 /// A value as text, or the word for a setting that has none.
 fn or_word(value: Option<impl ToString>, word: &str) -> String {
     value.map_or_else(|| word.to_owned(), |value| value.to_string())
-}
-
-/// How often the watchdog checks the node. Tests set it as `PERIOD_MS:TICKS`.
-fn watchdog_pace(test_value: Option<&str>) -> Pace {
-    let parse_pace = |text: &str| {
-        let (period_ms, ticks) = text.split_once(':')?;
-        Some(Pace { period: Duration::from_millis(period_ms.parse().ok()?), ticks: ticks.parse().ok()? })
-    };
-    test_value.and_then(parse_pace).unwrap_or_default()
 }
 
 #[cfg(test)]

@@ -114,6 +114,7 @@ impl Settings {
 
         let watch_folder = file.watch_folder.map(|folder| Some(env.absolute(folder)));
         Ok(Settings {
+            periods: node::Periods::USUAL,
             home,
             central: WithOrigin { value: centrals.value.own, origin: centrals.origin },
             more_centrals: centrals.value.more,

@@ -73,7 +73,7 @@ impl Command for RateInBurst {
 }
 
 fn refuse_outside_demo() -> Result<()> {
-    if std::env::var_os(DEMO_PEER_VARIABLE).is_some() {
+    if platform::surroundings::variable(DEMO_PEER_VARIABLE).is_some() {
         return Ok(());
     }
     Err(Failure::new(

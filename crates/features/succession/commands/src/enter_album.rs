@@ -13,10 +13,6 @@ use albums_commands::albums::entering::{ENTER_WAIT, EnteredAlbum, open_album, re
 use albums_commands::albums::list::{known_albums, pick_known_album};
 use commands_core::prelude::*;
 
-/// How long the command waits for the news that the user was let in, which may be on its way.
-const GRANT_WAIT: Duration = Duration::from_millis(1500);
-/// Replaces [`GRANT_WAIT`] in tests, in milliseconds.
-const TEST_WAIT_VARIABLE: &str = "CALOTYPE_TEST_GRANT_MS";
 /// Time between two questions to the central while waiting.
 const REFRESH_INTERVAL: Duration = Duration::from_millis(100);
 
@@ -120,10 +116,12 @@ impl Command for EnterAlbum {
 /// The two halves of the command. `entering.rs` puts the question about following between them.
 impl EnterAlbum {
     pub(super) async fn find(&self, node: &Handle) -> Result<AlbumId> {
-        find_album(node, self, Instant::now() + grant_wait()).await.map_err(|failure| match failure.code {
-            Code::NotFound if self.is_unquoted => Failure { code: Code::Usage, ..failure },
-            _ => failure,
-        })
+        find_album(node, self, Instant::now() + node.periods.grant_wait).await.map_err(
+            |failure| match failure.code {
+                Code::NotFound if self.is_unquoted => Failure { code: Code::Usage, ..failure },
+                _ => failure,
+            },
+        )
     }
 
     pub(super) async fn open(&self, node: &Handle, album: AlbumId) -> Result<EnteredAlbum> {
@@ -134,11 +132,6 @@ impl EnterAlbum {
             opened => opened,
         }
     }
-}
-
-fn grant_wait() -> Duration {
-    let test_ms = std::env::var(TEST_WAIT_VARIABLE).ok().and_then(|ms| ms.parse().ok());
-    test_ms.map_or(GRANT_WAIT, Duration::from_millis)
 }
 
 /// The failure to show if an album does not open because this user was removed from it. Members who are online do not answer

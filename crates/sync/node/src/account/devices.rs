@@ -46,7 +46,7 @@ pub fn encode_hello(label: &str, shares_work: bool) -> Vec<u8> {
     let hello = Hello {
         label: Some(label.to_owned()),
         shares_work,
-        computer: crate::health::computers::own_tag().map(str::to_owned),
+        computer: crate::health::computers::own_tag(),
         version: Some(program_versions::OWN.to_owned()),
     };
 

@@ -196,7 +196,7 @@ fn home_places(node: &Snapshot, copies: &Copies<'_>, is_removed: bool, now: u64)
 
         // A computer gets the position of its first home as its number.
         let first_there = tags.iter().position(|other| tag.is_some() && *other == tag).unwrap_or(tags.len());
-        tags.push(tag);
+        tags.push(tag.clone());
 
         let location = if household.present.contains_key(&device) {
             Location::Household

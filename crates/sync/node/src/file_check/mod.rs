@@ -22,10 +22,6 @@ pub(crate) use damage::tell_untold;
 
 /// How far the check has come.
 pub(crate) const PLACE: Single<Place> = Space::json("file-check", IfUnreadable::Remade).under(b"place");
-/// How long a node runs before it begins, and how often the place is stored. A single command's node ends before that.
-const PERIOD: Duration = Duration::from_secs(30);
-/// Replaces [`PERIOD`] in tests, in milliseconds.
-const TEST_PERIOD_VARIABLE: &str = "CALOTYPE_TEST_CHECK_MS";
 /// Bytes that one step reads.
 const STEP_BYTES: u64 = 2 * 1024 * 1024;
 /// Shortest pause after a step, which makes 8 MiB a second.
@@ -62,9 +58,8 @@ pub(crate) fn start_over() -> store::Write {
 
 /// Works until the node ends.
 pub(crate) async fn run(handle: Handle) {
-    let test_ms = std::env::var(TEST_PERIOD_VARIABLE).ok().and_then(|ms| ms.parse().ok());
     // It fails only when the node ends.
-    let _ = run_rounds(&handle, test_ms.map_or(PERIOD, Duration::from_millis)).await;
+    let _ = run_rounds(&handle, handle.periods.file_check).await;
 }
 
 async fn run_rounds(handle: &Handle, period: Duration) -> Result<(), Failure> {

@@ -17,17 +17,16 @@ const TAG_DIGITS: usize = 32;
 const HERE_WITHOUT_ID: &str = "here";
 
 /// The tag of this computer; `None` if the system has no id, as in many containers.
-pub(crate) fn own_tag() -> Option<&'static str> {
-    static TAG: LazyLock<Option<String>> = LazyLock::new(|| {
-        let chosen = std::env::var(ID_VARIABLE).ok().filter(|id| !id.is_empty());
-        tag_of_id(&chosen.unwrap_or_else(platform::machine::id))
-    });
-    TAG.as_deref()
+pub(crate) fn own_tag() -> Option<String> {
+    static SYSTEM_ID: LazyLock<String> = LazyLock::new(platform::machine::id);
+
+    let chosen = platform::surroundings::text_variable(ID_VARIABLE).filter(|id| !id.is_empty());
+    tag_of_id(chosen.as_ref().unwrap_or_else(|| &SYSTEM_ID))
 }
 
 /// Whether a remembered tag stands for this computer.
 pub(crate) fn is_own_tag(tag: &str) -> bool {
-    tag == own_tag().unwrap_or(HERE_WITHOUT_ID)
+    tag == tag_of_this_computer()
 }
 
 /// The id itself must not leave the computer (machine-id(5)), and the hash tells other programs nothing.
@@ -46,7 +45,7 @@ pub(crate) fn tag_of_peer(stated: Option<String>, address: Option<IpAddr>) -> Op
         let address = address.to_canonical();
         address.is_loopback() || crate::common::own_addresses().into_iter().any(|own| address == own)
     };
-    choose_tag(own_tag(), stated, || address.is_some_and(is_own_address))
+    choose_tag(own_tag().as_deref(), stated, || address.is_some_and(is_own_address))
 }
 
 fn choose_tag(
@@ -66,15 +65,15 @@ fn choose_tag(
 }
 
 /// The tag that the homes on this computer have among the known devices.
-pub(crate) fn tag_of_this_computer() -> &'static str {
-    own_tag().unwrap_or(HERE_WITHOUT_ID)
+pub(crate) fn tag_of_this_computer() -> String {
+    own_tag().unwrap_or_else(|| HERE_WITHOUT_ID.to_owned())
 }
 
 /// The tag of the computer on which a device was at its last link.
-pub(crate) fn tag_of_device(known: &KnownDevice) -> Option<&str> {
+pub(crate) fn tag_of_device(known: &KnownDevice) -> Option<String> {
     // Without a tag, only the address at which the device was found tells.
     let was_found_here = known.last_address.is_some_and(|address| address.ip().is_loopback());
-    known.computer.as_deref().or(was_found_here.then_some(tag_of_this_computer()))
+    known.computer.clone().or_else(|| was_found_here.then(tag_of_this_computer))
 }
 
 /// Whether a device is another home on this computer.

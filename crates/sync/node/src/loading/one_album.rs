@@ -24,7 +24,7 @@ const LEFT_OUT_HISTORY_MIN: usize = 4096;
 const ANY_SIZE_VARIABLE: &str = "CALOTYPE_TEST_LEAVE_OUT_SMALL_ALBUMS";
 
 pub(super) fn left_out_history_min() -> usize {
-    if std::env::var_os(ANY_SIZE_VARIABLE).is_some() { 0 } else { LEFT_OUT_HISTORY_MIN }
+    if platform::surroundings::variable(ANY_SIZE_VARIABLE).is_some() { 0 } else { LEFT_OUT_HISTORY_MIN }
 }
 
 /// What a request does with its album.

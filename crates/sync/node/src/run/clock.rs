@@ -4,7 +4,7 @@ use std::time::{Duration, SystemTime};
 
 /// The time by this machine's clock, in milliseconds since 1970.
 pub fn clock_ms() -> u64 {
-    let since_1970 = SystemTime::now().duration_since(SystemTime::UNIX_EPOCH);
+    let since_1970 = platform::surroundings::now().duration_since(SystemTime::UNIX_EPOCH);
     since_1970.map_or(0, |since_1970| u64::try_from(since_1970.as_millis()).unwrap_or(u64::MAX))
 }
 

@@ -40,7 +40,7 @@ pub(crate) fn start(dir: &std::path::Path) -> (Handle, tokio::task::JoinHandle<R
         verify: true,
         share_work: false,
         strip_gps: crate::StripGps::default(),
-        watchdog: crate::run::watchdog::Pace::default(),
+        periods: crate::Periods::USUAL,
     };
     let (mut node, input_queues) = Node::new(NodeParts {
         blobs: Blobs::open(&home),

@@ -36,6 +36,7 @@ pub struct Handle {
     pub blobs: Blobs,
     pub parts: crate::storage::blobs::OpenParts,
     pub decoder: Decoder,
+    pub periods: crate::Periods,
     pub strip_gps: crate::strip_gps::StripGps,
     /// Counts the bytes of images that were sent and received.
     pub blob_traffic: BlobTraffic,

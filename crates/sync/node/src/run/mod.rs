@@ -92,7 +92,7 @@ impl Node {
         const LONGEST_SLEEP: Duration = Duration::from_secs(3600);
         let mut turn_began = Instant::now();
         let mut last_file_counts = (0, 0);
-        rest::allow();
+        rest::allow(self.config.periods.endless_rest_after);
         loop {
             swarm::plan_if_due(&mut self);
             self.carry_out();

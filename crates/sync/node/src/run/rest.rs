@@ -14,7 +14,6 @@
 
 use std::io;
 use std::mem::DropGuard;
-use std::sync::LazyLock;
 use std::time::{Duration, Instant};
 
 use parking_lot::Mutex;
@@ -30,13 +29,7 @@ pub const LONGEST: Duration = Duration::from_secs(60);
 /// The period of the links' heartbeats. A resting process wakes at its multiples anyway.
 pub(crate) const STEP: Duration = Duration::from_secs(3);
 
-/// Replaces [`QUIET`] in tests. A rest then has no end in time, so that a missing call of [`wake`] shows.
-static TEST_QUIET: LazyLock<Option<Duration>> = LazyLock::new(|| {
-    let ms = std::env::var("CALOTYPE_TEST_REST_MS").ok()?;
-    ms.parse().ok().map(Duration::from_millis)
-});
-
-static STATE: Mutex<State> = Mutex::new(State { last_activity: None, busy_count: 0 });
+static STATE: Mutex<State> = Mutex::new(State { last_activity: None, busy_count: 0, endless_after: None });
 static WOKEN: Notify = Notify::const_new();
 
 struct State {
@@ -44,16 +37,21 @@ struct State {
     last_activity: Option<Instant>,
     /// How many results of [`stay_busy`] exist.
     busy_count: usize,
+    /// [`crate::Periods::endless_rest_after`].
+    endless_after: Option<Duration>,
 }
 
 /// Called when a node starts.
-pub(super) fn allow() {
-    STATE.lock().last_activity = Some(Instant::now());
+pub(super) fn allow(endless_after: Option<Duration>) {
+    let mut state = STATE.lock();
+    state.last_activity = Some(Instant::now());
+    state.endless_after = endless_after;
 }
 
 pub fn is_resting() -> bool {
     let state = STATE.lock();
-    state.busy_count == 0 && state.last_activity.is_some_and(|at| at.elapsed() >= TEST_QUIET.unwrap_or(QUIET))
+    let quiet = state.endless_after.unwrap_or(QUIET);
+    state.busy_count == 0 && state.last_activity.is_some_and(|at| at.elapsed() >= quiet)
 }
 
 /// Says that something has happened from which background work may follow.
@@ -87,9 +85,10 @@ pub async fn sleep_or_rest_if(has_nothing_due: bool, pause: Duration) {
         return sleep_to_beat(pause).await;
     }
 
+    let has_end = STATE.lock().endless_after.is_none();
     let mut ticks = Ticks::every(LONGEST);
     tokio::select! {
-        () = ticks.tick(), if TEST_QUIET.is_none() => {}
+        () = ticks.tick(), if has_end => {}
         // The command or edit that has ended the rest goes first. A task that polls also comes after half a pause on average.
         () = woken => sleep_to_beat(pause / 2).await,
     }

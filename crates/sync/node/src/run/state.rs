@@ -241,6 +241,7 @@ impl Node {
         let (notices, _) = broadcast::channel(NOTICES_KEPT);
         let NodeParts { home, db, blobs, config, account, incarnation, features, seed } = parts;
         let handle = Handle {
+            periods: config.periods,
             inputs: inputs_sender,
             notices,
             blobs,

@@ -26,10 +26,8 @@ pub struct Pace {
     pub ticks: u32,
 }
 
-impl Default for Pace {
-    fn default() -> Self {
-        Self { period: Duration::from_secs(12), ticks: 5 }
-    }
+impl Pace {
+    pub const USUAL: Pace = Pace { period: Duration::from_secs(12), ticks: 5 };
 }
 
 /// Gives signs of life for one thing that is watched. Clones stand for the same thing.

@@ -38,7 +38,7 @@ impl Launch {
     /// What comes from config.toml is left out, so that changes there count.
     pub fn new(program: String, settings: &Settings, album: Option<&str>) -> Self {
         let mut flags: Vec<String> = album.iter().map(|album| format!("--album={album}")).collect();
-        let read = |name: &&str| ((*name).to_owned(), std::env::var(name).ok());
+        let read = |name: &&str| ((*name).to_owned(), platform::surroundings::text_variable(name));
         let mut variables: BTreeMap<_, _> = platform::service::VARIABLES.iter().map(read).collect();
         variables.extend(OWN_VARIABLES.iter().map(read).filter(|(_, value)| value.is_some()));
         let values = settings.list();

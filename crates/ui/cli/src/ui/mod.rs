@@ -2,9 +2,10 @@
 //! prints. Data goes to stdout, everything else to stderr.
 
 use std::borrow::Cow;
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 
 use messages::marks::without_marks;
+use platform::surroundings::{stderr, stdout};
 
 use crate::api::{Failure, Notice, Reply};
 use crate::cli::names::Spelling;
@@ -58,13 +59,13 @@ pub struct Ui {
 impl Ui {
     /// Output to this process's stdout and stderr.
     pub fn new(json: bool, spelling: Spelling, color: terminal::Color) -> Self {
-        let var = |name: &str| std::env::var_os(name);
+        let var = platform::surroundings::variable;
         Ui {
             json,
             spelling,
-            out: Paint::choose(color, io::stdout().is_terminal(), &var),
-            err: Paint::choose(color, io::stderr().is_terminal(), &var),
-            has_person: io::stderr().is_terminal(),
+            out: Paint::choose(color, stdout().is_terminal(), &var),
+            err: Paint::choose(color, stderr().is_terminal(), &var),
+            has_person: stderr().is_terminal(),
             is_verbose: false,
             says_yes: false,
             no_input: false,
@@ -137,7 +138,7 @@ impl Ui {
         let text = without_marks(text);
 
         // The help has laid out its commands itself.
-        match fold::terminal_width(io::stdout()) {
+        match fold::terminal_width(stdout()) {
             Some(columns) => write_out(&fold::fold(&text, columns)),
             None => write_out(&text),
         }
@@ -145,15 +146,15 @@ impl Ui {
 
     /// Prints a drawing that was made for this terminal.
     pub fn print_drawing(&self, text: &str) -> io::Result<()> {
-        terminal_images::write_drawing(&mut io::stdout().lock(), text)
+        terminal_images::write_drawing(&mut stdout().lock(), text)
     }
 
     /// Prints whole lines to stderr, and spells the commands that they offer. Errors are ignored.
     pub fn print_message(&self, lines: &str) {
         if !lines.is_empty() {
             let lines = self.spell_offers(lines);
-            let mut err = io::stderr().lock();
-            let lines = fold_for_terminal(&lines, &err);
+            let mut err = stderr().lock();
+            let lines = fold_for_terminal(&lines, &stderr());
             let _ = err.write_all(lines.as_bytes()).and_then(|()| err.flush());
         }
     }
@@ -210,11 +211,11 @@ pub fn fold_for_terminal<'a>(text: &'a str, stream: &impl platform::tty::Stream)
 }
 
 fn write_folded(text: &str) -> io::Result<()> {
-    write_out(&fold_for_terminal(&without_marks(text), &io::stdout()))
+    write_out(&fold_for_terminal(&without_marks(text), &stdout()))
 }
 
 fn write_out(text: &str) -> io::Result<()> {
-    let mut out = io::stdout().lock();
+    let mut out = stdout().lock();
     out.write_all(text.as_bytes())?;
     out.flush()
 }

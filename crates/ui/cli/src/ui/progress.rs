@@ -44,7 +44,7 @@ pub struct Meter {
 impl Meter {
     /// A progress line. It shows nothing unless a person sees stderr.
     pub fn new(ui: &super::Ui) -> Self {
-        let is_dumb = std::env::var_os("TERM").is_some_and(|term| term == "dumb");
+        let is_dumb = platform::surroundings::variable("TERM").is_some_and(|term| term == "dumb");
         let is_visible = ui.has_person && !ui.json && !is_dumb && std::io::stderr().is_terminal();
         let now = Instant::now();
         Meter {

@@ -1,6 +1,6 @@
 //! The room that a page has, and the screen on which a repeated command's pages replace each other (`/watch 2s /status`).
 
-use std::io::{self, IsTerminal, Write};
+use std::io::{self, Write};
 use std::time::Duration;
 
 use unicode_width::UnicodeWidthChar as _;
@@ -19,7 +19,7 @@ pub fn screen_columns() -> Option<usize> {
 /// `None` if stdout is no terminal.
 pub fn lines_per_page() -> Option<usize> {
     let rows = terminal_size().map_or(USUAL_ROWS, |(_, rows)| rows);
-    io::stdout().is_terminal().then(|| page_lines(rows))
+    platform::surroundings::stdout().is_terminal().then(|| page_lines(rows))
 }
 
 /// Size to assume if the terminal does not say it.
@@ -77,7 +77,7 @@ impl Drop for Screen {
 }
 
 fn write_now(text: &str) -> io::Result<()> {
-    let mut out = io::stdout().lock();
+    let mut out = platform::surroundings::stdout().lock();
     out.write_all(text.as_bytes()).and_then(|()| out.flush())
 }
 

@@ -67,7 +67,7 @@ async fn start_peer_at(dir: &Path, servers: &[&Server], name: &str) -> Peer {
         verify: false,
         share_work: false,
         strip_gps: node::StripGps::default(),
-        watchdog: node::run::watchdog::Pace::default(),
+        periods: node::Periods::USUAL,
     };
     let choices = StartChoices { is_central_chosen: true, lan_address: None };
     let running = cli::start(config, choices, None).await.unwrap();

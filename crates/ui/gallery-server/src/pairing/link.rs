@@ -2,7 +2,7 @@
 
 use std::io::IsTerminal as _;
 use std::path::PathBuf;
-use std::time::{Duration, SystemTime};
+use std::time::Duration;
 
 use crate::limits::SCAN_WAIT;
 use cli::LinkWish;
@@ -58,7 +58,9 @@ pub(crate) fn make_link(wish: &LinkWish, album: Option<AlbumLabel>, holder: Hold
     let named = folder.read()?.named_origin(port.entrance).filter(|_| wish.by_name);
     let lasting_url = named.map(|origin| format!("{origin}/?token={token}"));
     let phone = certificate.map(|certificate| {
-        let until = humantime::format_rfc3339_seconds(SystemTime::now() + wish.lasts.unwrap_or(PAIRING_LIFE));
+        let until = humantime::format_rfc3339_seconds(
+            platform::surroundings::now() + wish.lasts.unwrap_or(PAIRING_LIFE),
+        );
         PhonePage { fingerprint: certificate.fingerprint(), until: until.to_string(), lasting_url }
     });
     Ok(NewLink { id, url: format!("{}/?token={token}", port.entrance.origin()), phone, port })

@@ -7,10 +7,10 @@ use super::super::acts::alone;
 use super::super::curl::text;
 use super::clients::{nextcloudcmd, rclone};
 use super::{Phone, camera};
-use crate::find::search::{ROME, exif, photo};
-use crate::images::films::write_film;
 use crate::readers::are_installed;
 use crate::world::{Home, World, bmp, wait_for};
+use testkit::coloured_photos::{ROME, exif, photo};
+use testkit::films::write_film;
 
 const MAKE_FOLDERS: &str = "X-NC-WebDAV-Auto-Mkcol: 1";
 

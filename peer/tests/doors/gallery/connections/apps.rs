@@ -7,10 +7,10 @@ use serde_json::json;
 use super::super::acts::alone;
 use super::super::curl::text;
 use super::{Phone, camera};
-use crate::images::films::write_film;
 use crate::readers::{are_installed, output_of};
 use crate::world::output::Capture as _;
 use crate::world::{World, bmp, wait_for};
+use testkit::films::write_film;
 
 const PROPFIND: &[u8] = br#"<?xml version="1.0"?><D:propfind xmlns:D="DAV:" xmlns:oc="http://owncloud.org/ns"><D:prop>
     <oc:favorite/><D:getetag/><D:getlastmodified/><D:getcontentlength/><D:resourcetype/><oc:id/><oc:permissions/><oc:size/>
@@ -159,7 +159,7 @@ fn the_ios_app_logs_in_by_a_typed_address_and_its_live_photos_pair() {
     assert_eq!(poll().status, 404);
 
     // The photo was taken two hours east of UTC, and its film states only UTC.
-    crate::find::places::photo(
+    testkit::places::photo(
         &world,
         "photo.jpg",
         &["-DateTimeOriginal=2024:07:14 20:30:05", "-Make=Apple", "-Model=iPhone 15"],

@@ -8,9 +8,9 @@ use std::process::Command;
 use super::super::acts::alone;
 use super::super::curl::text;
 use super::{Phone, camera};
-use crate::images::films::write_film;
 use crate::readers::{are_installed, output_of};
 use crate::world::{self, World, wait_for};
+use testkit::films::write_film;
 
 /// A program without the settings of who runs the tests.
 pub(super) fn program(world: &World, name: &str) -> Command {
@@ -90,7 +90,7 @@ fn the_senders_folder_stays_as_it_is_whatever_is_stripped_removed_purged_or_rest
     let [desktop, copier] = [(); 2].map(|()| Phone::connect(&world, &alice, &[]));
     std::fs::create_dir_all(world.path("sender/Été & 100%")).unwrap();
     world.image("sender/Été & 100%/a+b #1.bmp", 1);
-    crate::find::search::photo(&world, "sender/rome.jpg", [200, 0, 0], 50, Some((41, 12)));
+    testkit::coloured_photos::photo(&world, "sender/rome.jpg", [200, 0, 0], 50, Some((41, 12)));
     write_film(&world.path("sender/film.mp4"), 11_000_000);
     let mut before = content(&world.path("sender"));
     let copy = |to: &str| rclone(&world, &copier, &["sync", "--exclude=.*", "sender", to]);

@@ -9,10 +9,10 @@ use super::super::curl::{Curl, host_of, text};
 use super::super::pairing::{WRONG_LINKS_MAX, link_of};
 use super::clients::{program, rclone};
 use super::{Phone, camera};
-use crate::images::films::write_film;
 use crate::readers::are_installed;
 use crate::world::output::Capture as _;
 use crate::world::{Up, World, bmp, wait_for};
+use testkit::films::write_film;
 
 const GUIDE: &str = include_str!("../../../../../docs/guide/phone.md");
 

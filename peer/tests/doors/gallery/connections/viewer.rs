@@ -4,10 +4,10 @@ use super::super::acts::alone;
 use super::super::curl::text;
 use super::Phone;
 use super::clients::{nextcloudcmd, program};
-use crate::images::films::write_film;
 use crate::readers::are_installed;
 use crate::world::{World, bitmap, bmp};
 use dav::limits::{SEARCH_CONDITIONS_MAX, SEARCH_ORDERS_MAX};
+use testkit::films::write_film;
 
 const PROPERTIES: &str = "<d:prop><d:getetag/><d:getlastmodified/><oc:id/><oc:fileid/><oc:favorite/><nc:has-preview/>\
     <nc:metadata-photos-size/></d:prop>";

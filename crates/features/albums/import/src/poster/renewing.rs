@@ -177,7 +177,7 @@ pub(crate) async fn run(handle: Handle) {
     let mut failed = BTreeSet::new();
     let mut last_stamp = None;
     loop {
-        node::run::rest::sleep_in_step(index::period()).await;
+        node::run::rest::sleep_in_step(handle.periods.spare_work).await;
         handle.running_commands.wait_for_pause().await;
 
         let Ok(stamp) = handle.with(|node| stamp_of(node)).await else { return };

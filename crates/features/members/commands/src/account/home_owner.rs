@@ -22,7 +22,8 @@ pub(super) fn hint(owner: &str, user: &str) -> String {
     }
 
     // Cargo sets this variable for the program that it runs. Whoever uses `cargo run` may have no `calotype` on their PATH.
-    let is_run_by_cargo = std::env::var_os("CARGO_PKG_NAME").is_some_and(|package| package == "calotype");
+    let is_run_by_cargo =
+        platform::surroundings::variable("CARGO_PKG_NAME").is_some_and(|package| package == "calotype");
     let program = if is_run_by_cargo { "cargo run --" } else { "calotype" };
     format!("start a peer for {user} in another terminal: {program} --home ~/{}", quote_if_needed(user))
 }

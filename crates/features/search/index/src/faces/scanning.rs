@@ -15,7 +15,7 @@ use store::BlobError;
 use super::plan::{self, Job, Stamp};
 use super::table::{FaceCounts, FaceTable, Scan};
 use super::{albums, in_index, in_table, model};
-use crate::index::{PERIODS_AFTER_FAILURE, period, until_stopped};
+use crate::index::{PERIODS_AFTER_FAILURE, until_stopped};
 use node::common::blocking;
 use node::health::jobs;
 use node::health::jobs::{JobHealth, JobKind};
@@ -57,7 +57,7 @@ async fn keep_deleting(handle: &Handle) {
         for album in albums(handle).await {
             let _ = super::consent(handle, album).await;
         }
-        node::run::rest::sleep_or_rest(period()).await;
+        node::run::rest::sleep_or_rest(handle.periods.spare_work).await;
         for (album, stamp) in changed(handle, &settled).await {
             settled.extend(plan::current(handle, album).await.map(|_| (album, stamp)));
         }
@@ -67,7 +67,7 @@ async fn keep_deleting(handle: &Handle) {
 async fn keep_scanning(handle: &Handle) {
     let (mut settled, mut has_warned) = (BTreeMap::new(), false);
     loop {
-        node::run::rest::sleep_or_rest(period()).await;
+        node::run::rest::sleep_or_rest(handle.periods.spare_work).await;
         for (album, stamp) in changed(handle, &settled).await {
             if !model(handle).files().is_installed() {
                 break;
@@ -86,7 +86,7 @@ async fn keep_scanning(handle: &Handle) {
                 let text = format!("faces are not looked for: {}; {}", failure.message, failure.hint);
                 handle.enqueue(|node| news::warn(node, text));
             }
-            tokio::time::sleep(period() * PERIODS_AFTER_FAILURE).await;
+            tokio::time::sleep(handle.periods.spare_work * PERIODS_AFTER_FAILURE).await;
         }
         if !handle.running_commands.has_any() {
             let _ = in_index(handle, |index| Ok(std::mem::take(&mut *index.tables.lock()))).await;

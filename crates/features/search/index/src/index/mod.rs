@@ -48,7 +48,6 @@ pub use renewed_previews::keep_renewed_preview;
 pub use renewed_previews::renewed_preview;
 pub(crate) use scopes::update_files_in;
 pub use scopes::update_scope;
-pub use spare_time::period;
 pub(crate) use spare_time::{PERIODS_AFTER_FAILURE, run, wake};
 use table::Rows;
 pub use table::{Row, Source, Table, Value};

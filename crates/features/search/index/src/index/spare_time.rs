@@ -3,8 +3,6 @@
 //! After new photos the index reads its tables once more, and the faces list the album's files anew. That is done beside the loop,
 //! but grows with the album.
 
-use std::time::Duration;
-
 use crate::Finding;
 use crdt::Album;
 use crdt::id::AlbumId;
@@ -17,17 +15,8 @@ use node::health::jobs::{Job, JobHealth, JobKind};
 use node::news;
 use node::run::{Handle, Node};
 
-/// How long a node runs before it begins, and the pause between two looks. A single command's node ends before that.
-const PERIOD: Duration = Duration::from_secs(30);
-/// Replaces [`PERIOD`] in tests, in milliseconds.
-const TEST_PERIOD_VARIABLE: &str = "CALOTYPE_TEST_INDEX_MS";
 /// After a failure, such as a full disk, the pause is this many periods.
 pub(crate) const PERIODS_AFTER_FAILURE: u32 = 20;
-
-pub fn period() -> Duration {
-    let test_ms = std::env::var(TEST_PERIOD_VARIABLE).ok().and_then(|ms| ms.parse().ok());
-    test_ms.map_or(PERIOD, Duration::from_millis)
-}
 
 /// The index among the background jobs.
 pub(super) fn job() -> Job {
@@ -41,7 +30,7 @@ pub(crate) fn wake(handle: &Handle) {
 
 /// Works until the node ends.
 pub(crate) async fn run(handle: Handle) {
-    let period = period();
+    let period = handle.periods.spare_work;
     let (mut has_warned, mut filled_at) = (false, None);
     loop {
         let is_woken = tokio::select! {

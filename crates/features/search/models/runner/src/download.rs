@@ -37,7 +37,8 @@ impl Route {
     /// That of this process.
     pub fn own() -> Route {
         Route {
-            endpoint: std::env::var("HF_ENDPOINT").ok().filter(|endpoint| !endpoint.is_empty()),
+            endpoint: platform::surroundings::text_variable("HF_ENDPOINT")
+                .filter(|endpoint| !endpoint.is_empty()),
             proxy: Some(Proxy::own()).filter(|proxy| !proxy.url.is_empty()),
         }
     }

@@ -49,20 +49,20 @@ pub struct Setup {
 impl Setup {
     /// That of this program and its environment.
     pub fn own() -> Setup {
-        let variable = |name| std::env::var_os(name).filter(|value| !value.is_empty());
-        let text = |name| variable(name).map(|value| value.to_string_lossy().into_owned());
+        let variable = |name: &str| platform::surroundings::variable(name).filter(|value| !value.is_empty());
+        let text = |name: &str| variable(name).map(|value| value.to_string_lossy().into_owned());
         let cache = variable("CALOTYPE_MODEL_CACHE").map_or_else(
             || UserFolders::OWN.cache().unwrap_or_else(std::env::temp_dir).join("calotype/models"),
             PathBuf::from,
         );
-        let idle_ms = text("CALOTYPE_TEST_MODEL_IDLE_MS").and_then(|ms| ms.parse().ok());
+
         Setup {
             program: platform::process::own_program().unwrap_or_else(|_| "calotype".into()),
             cache: std::path::absolute(&cache).unwrap_or(cache),
             endpoint: Route::own().endpoint.unwrap_or_else(|| "https://huggingface.co".into()),
             retry_pause: Duration::from_secs(2),
             test_id: text("CALOTYPE_TEST_MODEL"),
-            idle_time: Duration::from_millis(idle_ms.unwrap_or(60_000)),
+            idle_time: Duration::from_mins(1),
             // On a busy machine, a process of the lowest priority gets about a seventieth of a processor.
             patience: Duration::from_secs(600),
         }

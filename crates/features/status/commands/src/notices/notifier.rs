@@ -16,8 +16,6 @@ use super::wording::{Arrivals, Subject};
 use commands_core::prelude::*;
 use commands_core::settings::Settings;
 
-/// Time between two looks.
-const INTERVAL: Duration = Duration::from_secs(1);
 /// How many notices wait for a desktop or a server that is slow. Further ones are dropped.
 const WAITING_MAX: usize = 32;
 /// The pause before each try to post a notice, in intervals.
@@ -34,8 +32,7 @@ pub fn start_notifier(node: &RunningNode, settings: &Settings) -> Option<AbortOn
     if topic.is_none() && desktop::is_off() {
         return None;
     }
-    let interval = std::env::var("CALOTYPE_TEST_NOTICE_MS").ok().and_then(|ms| ms.parse().ok());
-    let interval = interval.map_or(INTERVAL, Duration::from_millis);
+    let interval = node.handle().periods.notices;
     let albums = node.stored_op_counts().iter().map(|(id, op_count)| (*id, Followed::new(*op_count, 0)));
     let mut notifier = Notifier { node: node.handle().clone(), albums: albums.collect() };
     let (to_desktop, for_desktop) = mpsc::channel(WAITING_MAX);

@@ -1,4 +1,4 @@
-//! Installing the model. Its processes need the program, so `peer/tests/find/model.rs` tests them.
+//! Installing the model. Its processes need the program, so `crates/features/search/commands/tests/suite/model.rs` tests them.
 
 #![allow(clippy::unwrap_used)]
 

@@ -1,0 +1,14 @@
+//! Published links. These tests run whole nodes through `testkit`.
+
+#![cfg(unix)]
+#![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "tests")]
+#![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
+
+mod published;
+mod published_changes;
+mod published_state;
+mod published_warnings;
+
+// Helpers.
+#[path = "../../../../../../scripts/lib/skip.rs"]
+mod skip;
