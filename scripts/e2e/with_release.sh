@@ -249,7 +249,13 @@ shutting_out() {
   meet "$1" "$2" "$3" "$laptop"
 
   if [ "$1" = new ]; then
-    new as "$2" --no-lan connect phone | grep -q '"may_be_shared":true' || fail "a phone's album is called private beside an old laptop"
+    # A laptop with 0.1.3 shares a phone's album without asking. Later versions ask.
+    new does "$2" --no-lan connect phone
+    if "$released" --version | grep -q ' 0\.1\.'; then
+      grep -q '"may_be_shared":true' "$WORLD/answer.json" || fail "a phone's album is called private beside a laptop that does not ask"
+    elif grep -q '"may_be_shared":true' "$WORLD/answer.json"; then
+      fail "a phone's new album is not called private beside a laptop that asks"
+    fi
     new does "$2" connections --end all
   fi
 
