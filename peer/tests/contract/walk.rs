@@ -31,6 +31,9 @@ fn of_clap(command: &clap::Command) -> BTreeSet<String> {
 fn every_command_has_its_calls_and_goldens() {
     let (shell, prompt) = (of_clap(&cli::shell_parser()), of_clap(&cli::prompt_parser()));
     let mine = prompt.difference(&shell).cloned().collect::<BTreeSet<_>>();
+    if let Some(command) = shell.difference(&names(CALLS)).next() {
+        panic!("{command} has no call in peer/tests/contract/calls.rs");
+    }
     assert_eq!(names(CALLS), shell, "left: the calls of calls.rs; right: the commands of the shell");
     assert_eq!(names(LINES), mine, "left: the lines of calls.rs; right: the prompt's own commands");
     assert_eq!(CALLS.len() + LINES.len(), shell.len() + mine.len(), "one call each");
