@@ -5,8 +5,9 @@ use std::path::Path;
 use std::time::Duration;
 
 use crate::feature::{Features, LoadFeature};
-use crdt::Album;
+use crdt::fact::Image;
 use crdt::id::{AlbumId, BlobHash, PublicKey};
+use crdt::{Album, FactId};
 use decoder::explain::ExplainedError as _;
 use messages::Failure;
 use serde::{Deserialize, Serialize};
@@ -17,6 +18,7 @@ use crate::common::blocking;
 use crate::keep::awaited::{AWAITED, forget_arrived};
 use crate::keep::fetched::FETCHED;
 use crate::run::{Handle, Node, receive_stored_ops};
+use crate::verify::verify_version::checkable_recipe;
 use crate::{albums, explain_home_error, explain_read_error, file_check, keep};
 
 /// An original of an album or of its trash, that was not freed, and that is not on this disk.
@@ -74,27 +76,58 @@ struct Entry {
     file: BlobHash,
     name: String,
     was_added_here: bool,
+    /// Whether it is a version that its recipe makes again. `free-space` deletes such a file of the trash without a record.
+    can_be_made_again: bool,
     in_trash: bool,
 }
 
-/// Entries without a shape are left out, since they were added without a file.
-fn entries_of(album: &Album, device: Option<PublicKey>) -> Vec<Entry> {
+/// Entries without a shape are left out, since they were added without a file. `added_earlier` are the files that this device has added
+/// to the albums which this one continues.
+fn entries_of(album: &Album, device: Option<PublicKey>, added_earlier: &BTreeSet<BlobHash>) -> Vec<Entry> {
     let own_actors = album.actor_views().into_iter().filter(|actor| Some(actor.device) == device);
     let own_actors: BTreeSet<_> = own_actors.map(|actor| actor.actor).collect();
 
+    let entry = |id: FactId, image: &Image, name: String, is_by_adder: bool, in_trash: bool| {
+        // An heir writes the entries of the old album again, also those whose files never were here.
+        let was_added_here = match album.is_inherited(&id) {
+            true => added_earlier.contains(&image.hash),
+            false => own_actors.contains(&id.actor) && is_by_adder,
+        };
+        let can_be_made_again =
+            image.version.as_deref().is_some_and(|version| checkable_recipe(version).is_ok());
+        Entry { file: image.hash, name, was_added_here, can_be_made_again, in_trash }
+    };
+
     let mut entries = Vec::new();
     for view in album.images().filter(|view| view.image.shape.is_some()) {
-        let was_added_here = own_actors.contains(&view.id.actor) && view.added_by == view.user;
-        entries.push(Entry { file: view.image.hash, name: view.name, was_added_here, in_trash: false });
+        entries.push(entry(view.id, &view.image, view.name, view.added_by == view.user, false));
     }
 
     for view in album.gone() {
         if view.image.shape.is_some() && !album.names_blob(&view.image.hash) {
-            let was_added_here = own_actors.contains(&view.id.actor) && view.added_by == view.user;
-            entries.push(Entry { file: view.image.hash, name: view.name, was_added_here, in_trash: true });
+            entries.push(entry(view.id, &view.image, view.name, view.added_by == view.user, true));
         }
     }
     entries
+}
+
+/// The files that this device has added to the albums that this one continues.
+fn added_to_forerunners(
+    db: &Db,
+    album: &Album,
+    device: Option<PublicKey>,
+) -> Result<BTreeSet<BlobHash>, Failure> {
+    let mut added = BTreeSet::new();
+    let mut seen = BTreeSet::from([album.id()]);
+
+    let mut next = album.continues();
+    while let Some(id) = next.filter(|id| seen.insert(*id)) {
+        let forerunner = read_album(db, id)?;
+        let entries = entries_of(&forerunner, device, &BTreeSet::new());
+        added.extend(entries.into_iter().filter(|entry| entry.was_added_here).map(|entry| entry.file));
+        next = forerunner.continues();
+    }
+    Ok(added)
 }
 
 /// `vanished` are the files that a node took to be here until now.
@@ -129,7 +162,8 @@ fn find(
         let places = features.copy_places();
         let contents: Vec<_> = places.iter().flat_map(|place| place.stored_contents(db, &album)).collect();
 
-        for Entry { file, name, was_added_here, in_trash } in entries_of(&album, device) {
+        let entries = entries_of(&album, device, &added_to_forerunners(db, &album, device)?);
+        for Entry { file, name, was_added_here, can_be_made_again, in_trash } in entries {
             if blobs.has(&file.0) && !vanished.contains(&file) {
                 continue;
             }
@@ -143,7 +177,7 @@ fn find(
 
             // The originals of the trash are not fetched, so only those that were here can be missed.
             let was_fetched = FETCHED.try_get(db, &file).map_err(explain_read_error)?.is_some();
-            if in_trash && !was_fetched && (may_be_freed || !was_added_here) {
+            if in_trash && !was_fetched && (may_be_freed || can_be_made_again || !was_added_here) {
                 continue;
             }
 

@@ -189,3 +189,16 @@ fn a_home_stays_below_its_limit_and_exports_an_album_that_is_larger() {
     bob.ok(&["storage", "limit", "none"]);
     wait_for("all to come back", || (local_names(&bob).len() == 30).then_some(()));
 }
+
+#[test]
+fn fsck_does_not_miss_a_replaced_edit_that_was_freed() {
+    let world = World::new();
+    let alice = testkit::set_ups::album(&world);
+    for recipe in ["blur:1", "blur:2"] {
+        alice.ok(&["filter", "a.bmp", recipe, "--show"]);
+    }
+
+    let freeing = alice.run(&["free-space", "--yes", "--json"], "");
+    assert!(freeing.out.contains("\"earlier_edits\":1"), "{freeing:?}");
+    alice.ok(&["fsck"]);
+}
