@@ -112,6 +112,21 @@ impl AbsentAlbum {
     }
 }
 
+/// The failure of a change of all albums if this computer lacks some of them. `consequence` says what is not done there.
+pub async fn shortfall_of_change(node: &Handle, consequence: &str) -> Result<Option<Failure>> {
+    let absent = AbsentAlbum::read(node).await?;
+    let Some(first) = absent.first() else { return Ok(None) };
+
+    let mut texts: Vec<String> = absent.iter().take(SHOWN_MAX).map(|album| album.text.clone()).collect();
+    if absent.len() > SHOWN_MAX {
+        texts.push(format!("{} more are missing", absent.len() - SHOWN_MAX));
+    }
+
+    let message = format!("{}, so {consequence}", texts.join("; "));
+    let hint = format!("type the command again once nothing is missing: {}", first.fix);
+    Ok(Some(Failure::new(Code::Partial, message, hint)))
+}
+
 /// Gives a node that has just started a moment to find the user's further albums in its vaults.
 pub async fn search_vaults_briefly(node: &Handle) {
     for courier in node.features.couriers() {

@@ -5,6 +5,7 @@
 use messages::ELSEWHERE;
 
 use commands_core::admission::require_yes_to_trash;
+use commands_core::common::absent_albums;
 use commands_core::common::named::{albums_in_use, find_member, find_member_of_any};
 use commands_core::common::password::{own_account, unlock_account, with_password};
 use commands_core::prelude::*;
@@ -116,10 +117,19 @@ impl Command for HandOver {
         for id in call.node.with(move |node| request.with_closed_trash(label.as_deref(), node)).await?? {
             Box::pin(require_yes_to_trash(call.node, Some(id.into()))).await?;
         }
-        with_password(self.password.clone(), |password| {
+        let signed = with_password(self.password.clone(), |password| {
             self.clone().sign(call.album.clone(), call.node, password)
-        })
-        .await
+        });
+        let reply = signed.await?;
+
+        let consequence =
+            if reply.taken_back { "a hand-over there still holds" } else { "nothing is handed over there" };
+        if self.all_albums
+            && let Some(shortfall) = absent_albums::shortfall_of_change(call.node, consequence).await?
+        {
+            return Err(shortfall.with_reply(reply));
+        }
+        Ok(reply)
     }
 }
 

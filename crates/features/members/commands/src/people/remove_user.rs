@@ -3,6 +3,7 @@
 //! Effects of `remove-user`: ends a place, ends a right.
 
 use crate::people::membership::{Membership, change_role_of};
+use commands_core::common::absent_albums;
 use commands_core::common::named::albums_in_use;
 use commands_core::common::removals::{find_removals, may_remove};
 use commands_core::common::shut_out_receipt::ShutOutReceipt;
@@ -27,7 +28,7 @@ const ALBUMS_NAMED: usize = 10;
 pub struct RemoveUser {
     /// Account name
     pub user: String,
-    /// Remove them from every album on this computer in which you may do that
+    /// Remove them from every album in which you may do that
     #[arg(long)]
     pub all_albums: bool,
     #[arg(skip)]
@@ -89,6 +90,27 @@ impl Command for RemoveUser {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let label = if self.all_albums { Some(ALL_ALBUMS.into()) } else { call.album.clone() };
 
+        let mut shortfall = None;
+        if self.all_albums {
+            let consequence = format!("{} may still be a member there", self.user);
+            shortfall = absent_albums::shortfall_of_change(call.node, &consequence).await?;
+        }
+
+        let reply = Box::pin(self.remove(label, &call)).await;
+        match (reply, shortfall) {
+            (Ok(reply), Some(shortfall)) => Err(shortfall.with_reply(reply)),
+            // The member may be only in an album that is missing.
+            (Err(failure), Some(shortfall)) if failure.code == Code::NotFound => Err(Failure {
+                message: format!("{} on this computer; {}", failure.message, shortfall.message),
+                ..shortfall
+            }),
+            (reply, _) => reply,
+        }
+    }
+}
+
+impl RemoveUser {
+    async fn remove(self, label: Option<AlbumLabel>, call: &Call<'_>) -> Result<Membership> {
         let who = CutOff::Member { album: label.clone(), user: self.user.clone() };
         let request_with =
             |last_copies| RemoveUser { last_copies, ..self.clone() }.in_album(call.album.clone()).into();
