@@ -7,12 +7,14 @@ use crdt::carry::Scope;
 use crdt::succession::Unfit;
 use messages::ELSEWHERE;
 use messages::Progress;
+use node::albums::{Gap, Inventory};
 use node::space::{IfUnreadable, Space};
 use node::succession;
 use tokio::time::{Instant, sleep};
 
 use crate::{carrying, exchange, keeper, names_of};
 use albums_commands::albums::succession_notes::NAMED_MEMBERS;
+use commands_core::common::absent_albums::AbsentAlbum;
 use commands_core::common::named::{albums_in_use, find_member};
 use commands_core::prelude::*;
 use commands_core::selection::twins::LaterTwins;
@@ -109,6 +111,9 @@ impl Command for ContinueAlbum {
             Box::pin(read_vaults(call.node, Some(*id))).await?;
         }
         Box::pin(exchange::hear_about(call.node, candidates.clone())).await?;
+
+        // This asks the central server for the user's albums, among which may be a successor.
+        AbsentAlbum::read(call.node).await?;
 
         let to_choose_from = candidates.clone();
         let (albums, without) =
@@ -296,6 +301,7 @@ fn find_or_begin(node: &mut Node, id: AlbumId) -> Result<(AlbumId, Option<Durabl
         let hint = "switch it on and type \0/sync; if it is lost, \0/revokeDevice lets you begin again";
         return Err(Failure::new(Code::Unreachable, message, hint));
     }
+    refuse_absent_successor(node, old)?;
     albums_commands::albums::create_album::refuse_own_name(node, old.name()).map_err(|failure| Failure {
         hint: "give that one another name first: \0/renameAlbum NEW --album NAME@YOU".to_owned(),
         ..failure
@@ -304,6 +310,31 @@ fn find_or_begin(node: &mut Node, id: AlbumId) -> Result<(AlbumId, Option<Durabl
 
     let (new, durable) = succession::begin_successor(node, id).map_err(edit_failure)?;
     Ok((new, Some(durable)))
+}
+
+/// The copy of the old album lacks the offer of the user's other computer until it meets a member. But the central server may have
+/// listed that successor, which has the same name, or passed on the proof of its hand-over.
+fn refuse_absent_successor(node: &Snapshot, old: &Album) -> Result<()> {
+    let namesakes = Inventory::of(node).gaps().into_iter().filter_map(|gap| match gap {
+        Gap::Awaited { album, name } | Gap::NotEntered { album, name } => {
+            (name? == old.name()).then_some(album)
+        }
+        _ => None,
+    });
+    let own_offers =
+        node.engine.proved_successors(old.id()).into_iter().filter(|offer| Some(offer.by) == node.user());
+    let mut successors = namesakes.chain(own_offers.map(|offer| offer.next));
+    let Some(successor) = successors.find(|album| !node::albums::has_quit(node, album)) else {
+        return Ok(());
+    };
+
+    let message =
+        format!("you have an album {} on another computer, and that has not arrived here", old.name());
+    let id = human::short_id(&successor.hex());
+    let hint = format!(
+        "switch on a computer that has it, and type fn write_members(/sync; if it is permanently gone: fn write_members(/quitAlbum {id}"
+    );
+    Err(Failure::new(Code::Unreachable, message, hint))
 }
 
 fn write_members(

@@ -118,7 +118,7 @@ pub fn role_needed_to_give(role: Role) -> Role {
 }
 
 /// Checks against this device's copy of the album whether its user (`own_user`) may answer for an invite, which the
-/// device `inviter` has signed. `now` is in milliseconds since 1970.
+/// device `inviter` has signed. `now` is in milliseconds since 1970. To let somebody in, ask `Snapshot::check_may_answer`.
 pub fn check_may_answer(
     invite: &Invite,
     inviter: &Certificate,
@@ -142,7 +142,7 @@ pub fn check_may_answer(
 }
 
 impl crate::run::Snapshot {
-    /// As [`check_may_answer`] for this home's user, with all that is known here of who is shut out.
+    /// As [`check_may_answer`] for this home's user, with all that this computer has heard about the members, also if its copy lacks it.
     pub(crate) fn check_may_answer(
         &self,
         invite: &Invite,
@@ -154,7 +154,12 @@ impl crate::run::Snapshot {
         };
         check_may_answer(invite, inviter, album, &own_user, crate::run::clock_ms())?;
 
-        if self.is_shut_out(album.id(), inviter) { Err(CannotAnswer::InviterMayNot) } else { Ok(()) }
+        let may_give =
+            |user: UserId| self.engine.role_with_news(album, &user) >= role_needed_to_give(invite.role);
+        if self.is_shut_out(album.id(), inviter) || !may_give(inviter.user()) {
+            return Err(CannotAnswer::InviterMayNot);
+        }
+        if may_give(own_user) { Ok(()) } else { Err(CannotAnswer::AnswererMayNot) }
     }
 }
 

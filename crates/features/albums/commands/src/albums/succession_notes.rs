@@ -188,7 +188,7 @@ pub(super) fn is_former_member(album: &Album, user: UserId) -> bool {
 pub fn has_lost_member(node: &Snapshot, in_use: AlbumId, user: UserId) -> bool {
     let Some(album) = node.engine.album(&in_use) else { return false };
     if album.may(&user, Role::Viewer) {
-        return false;
+        return node.is_removed_by_news(album, user);
     }
 
     let earlier = node.predecessors_of(in_use).into_iter().filter_map(|id| node.engine.album(&id));

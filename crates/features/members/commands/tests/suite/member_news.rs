@@ -396,3 +396,58 @@ fn a_removed_guest_who_uses_her_link_again_is_not_told_that_she_has_joined() {
     carol.run(&["sync", "--timeout", "3s"], "");
     assert_fails(&carol, &["join", link.trim(), "--vault", "stick"], "you were removed from holidays");
 }
+
+#[test]
+fn the_code_of_a_curator_admits_nobody_where_his_demotion_has_been_heard() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol"];
+    // This peer is in no album, and keeps the central running.
+    let _host = world.up("host", &["--register"]);
+    let peers = world.trip(&users);
+    let [alice, bob, carol] = users.map(|user| world.home(user));
+    for curator in ["bob", "carol"] {
+        alice.ok(&["set-role", curator, "curator"]);
+    }
+    world.sync(&users);
+    let code = bob.json(&["invite"])["code"].as_str().unwrap().to_owned();
+    end_all(peers);
+
+    // The photo before the demotion keeps Carol from placing the demotion in her copy.
+    add_photo(&world, &alice, "hill.bmp", 1);
+    alice.ok(&["set-role", "bob", "viewer"]);
+    let _carol = carol.up(&[]);
+    wait_for("the demotion", || {
+        let members = carol.json(&["members"])["members"].take();
+        members
+            .as_array()
+            .unwrap()
+            .iter()
+            .any(|it| it["user"] == "bob" && it["role"] == "viewer")
+            .then_some(())
+    });
+
+    let join = ["join", &code, "--user", "dave", "--password-file", "pw", "--timeout", "5s"];
+    let joined = world.home("dave").run(&join, "");
+    assert_ne!(joined.code, 0, "{joined:?}");
+    assert!(!carol.ok(&["members"]).contains("dave"));
+}
+
+#[test]
+fn a_removal_from_all_albums_names_one_that_is_not_here_and_fails() {
+    let world = World::new();
+    let peers = world.trip(&["alice", "bob"]);
+    let (alice, laptop) = (world.home("alice"), laptop_with_trip(&world));
+    alice.ok(&["create-album", "rome", "--members-of", "trip"]);
+    end_all(peers);
+
+    // The second time he is in no album that is here.
+    let remove = ["remove-user", "bob", "--all-albums", "--yes"];
+    let first = laptop.run(&remove, "");
+    assert!(first.code == 7 && first.out.contains("bob is no longer a member of trip"), "{first:?}");
+    assert!(first.err.contains("your album rome"), "{first:?}");
+    assert_fails(&laptop, &remove, "your album rome");
+
+    let _alice = alice.up(&[]);
+    laptop.ok(&["enter-album", "rome"]);
+    assert!(laptop.ok(&remove).contains("bob is no longer a member of rome"));
+}

@@ -5,5 +5,6 @@
 #![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
 mod hand_overs;
+mod heard_news;
 mod heirs;
 mod heirs_protections;
