@@ -20,7 +20,8 @@
 //! the page's scripts, and for its `problem`, which is in the system's words. What changes as a recording ages is taken out of
 //! `looks.json` too: the `warnings` of a silent phone, what members are told of a guest link that will have ended, and the `copies`
 //! of an image, which leave out a computer that has been silent for 180 days.
-//! What a guest link `gets` is `"…"`, since a later program may give guests less.
+//! What a guest link `gets` is `"…"`, since a later program may give guests less. The `audience_changes` of `vaults` are taken out
+//! of `calls.json`: the running node lets a guest in by itself, either during that command or before it.
 //!
 //! This module has what the tests share. They are in `homes.rs`, which is quick, and in `calls.rs` and
 //! `going_on.rs`, which are slow.
