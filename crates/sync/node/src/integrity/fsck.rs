@@ -1,6 +1,6 @@
 //! The command `calotype fsck` checks a *home*, a user's data folder: every image file, every setting, and every *op* (signed
-//! change to an album). What is damaged is moved away, so that the node misses it and fetches it from other members. [`check`]
-//! does that while no node runs, and [`check_running`] in a running node, which cannot replace its database.
+//! change to an album). What is damaged is moved away, so that the node misses it and fetches it from other members.
+//! [`check_and_rescue`] does that while no node runs, and [`check_running`] in a running node, which cannot replace its database.
 //!
 //! Ops that the database has lost are first taken from the albums' checkpoints. `rescue` deals with what is still lost then.
 
