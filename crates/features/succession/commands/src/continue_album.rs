@@ -332,7 +332,7 @@ fn refuse_absent_successor(node: &Snapshot, old: &Album) -> Result<()> {
         format!("you have an album {} on another computer, and that has not arrived here", old.name());
     let id = human::short_id(&successor.hex());
     let hint = format!(
-        "switch on a computer that has it, and type fn write_members(/sync; if it is permanently gone: fn write_members(/quitAlbum {id}"
+        "switch on a computer that has it, and type \0/sync; if it is permanently gone: \0/quitAlbum {id}"
     );
     Err(Failure::new(Code::Unreachable, message, hint))
 }

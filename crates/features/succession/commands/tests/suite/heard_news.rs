@@ -58,6 +58,7 @@ fn the_heirs_other_computer_begins_no_second_successor() {
     end_all(vec![bobs_peer, carols_peer]);
 
     assert_fails(&desk, &["continue-album"], "on another computer");
+    assert_fails(&desk, &["continue-album"], "calotype quit-album");
 
     let _peers = [bob.up(&[]), carol.up(&[]), desk.up(&[])];
     wait_for_owner(&desk, "bob");
