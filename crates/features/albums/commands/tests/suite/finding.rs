@@ -180,7 +180,7 @@ fn chat_is_read_as_far_back_as_one_likes() {
 /// long as her screen, and goes on.
 #[test]
 fn who_comes_back_is_told_what_happened_and_reads_a_page_at_a_time() {
-    let world = World::new();
+    let world = World::with_processes();
     let mut peers = world.trip(&["alice", "bob"]);
     let (alice, bob) = (world.home("alice"), world.home("bob"));
     let add = |names: std::ops::Range<u32>| {

@@ -13,7 +13,7 @@ const REVOKE_FIRST_COMPUTER: [&str; 5] = ["revoke-device", "alice", "--yes", "--
 
 #[test]
 fn revoking_a_computer_does_not_bring_back_the_member_whom_it_has_removed() {
-    let world = World::new();
+    let world = World::with_processes();
     let peers = world.trip(&["alice", "carol"]);
     let (alice, carol, laptop) = (world.home("alice"), world.home("carol"), laptop_with_trip(&world));
     end_all(peers);
