@@ -203,6 +203,27 @@ impl Album {
         })
     }
 
+    /// All entries that a command added, or with `removed` all that it took out. A [`Deed`] lists only the first.
+    pub fn entries_of_command(&self, command: &Command, removed: bool) -> Vec<FactId> {
+        let mut facts = self.facts_of_command(command, removed);
+        facts.retain(|fact| self.graph.packed(*fact).class() == Class::Image);
+        facts.into_iter().map(|fact| self.fact_id(fact)).collect()
+    }
+
+    /// The same for the files about which it wrote notes of a field, or took them back.
+    pub fn files_noted_by(&self, command: &Command, field: Field, removed: bool) -> Vec<BlobHash> {
+        let mut facts = self.facts_of_command(command, removed);
+        facts.retain(|fact| self.graph.packed(*fact).note_field() == Some(field));
+        facts.into_iter().filter_map(|fact| self.file_of(fact)).collect()
+    }
+
+    fn facts_of_command(&self, command: &Command, removed: bool) -> Vec<FactPosition> {
+        match removed {
+            true => command.ops.iter().flat_map(|op| self.taken_out_by(*op)).collect(),
+            false => command.ops.iter().flat_map(|op| self.graph.facts_of(*op)).collect(),
+        }
+    }
+
     /// Whether a fact is an entry of this file, or a rating, a note or a purge of it.
     pub fn is_about_file(&self, fact: &FactId, file: &BlobHash) -> bool {
         self.find_fact(fact).is_some_and(|fact| self.file_of(fact) == Some(*file))

@@ -11,6 +11,7 @@
 //! | any other | the last of its slot in the total order |
 
 mod choices;
+mod copy_line;
 mod outside;
 pub mod people;
 mod place;
@@ -26,6 +27,7 @@ use crate::id::BlobHash;
 use crate::limits::{FACT_BYTES_MAX, TAG_BYTES_MAX, WORDS_BYTES_MAX};
 use crate::name::{self, NameError};
 pub use choices::{Choice, ChoiceHistory};
+pub use copy_line::CopyLine;
 pub use outside::Guest;
 pub use place::place;
 pub use source::Source;

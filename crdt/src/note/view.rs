@@ -141,7 +141,16 @@ impl Album {
 
     /// A file's comments, the oldest first, in the same order on all devices.
     pub fn comments(&self, file: &BlobHash) -> Vec<NoteView> {
-        self.live_notes(file, Field::Comment)
+        let mut comments = self.live_notes(file, Field::Comment);
+        comments.retain(|view| super::CopyLine::of(&view.note).is_none());
+        comments
+    }
+
+    /// The notes of a file that are a [`super::CopyLine`], the oldest first.
+    pub fn copy_lines(&self, file: &BlobHash) -> Vec<NoteView> {
+        let mut lines = self.live_notes(file, Field::Comment);
+        lines.retain(|view| super::CopyLine::of(&view.note).is_some());
+        lines
     }
 
     pub(super) fn live_notes(&self, file: &BlobHash, field: Field) -> Vec<NoteView> {

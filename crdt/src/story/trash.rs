@@ -41,6 +41,8 @@ pub struct GoneView {
     pub removed_by: UserId,
     /// The lamport clock of the op that removed it.
     pub lamport: u64,
+    /// Whether it is here only because the member who added it has undone that.
+    pub is_taken_back: bool,
 }
 
 /// Whether taking back the command that added an image counts as removing it.
@@ -60,6 +62,8 @@ struct GoneImage {
     removal: Option<OpNumber>,
     /// Whether there is more than one entry.
     has_several_entries: bool,
+    /// Whether each removal was an undo by the author of the entry.
+    is_taken_back: bool,
 }
 
 /// One line of the trash.
@@ -70,6 +74,7 @@ struct TrashItem {
     removal: OpNumber,
     /// The removal whose author saw the image leave.
     real_removal: OpNumber,
+    is_taken_back: bool,
 }
 
 impl Album {
@@ -109,7 +114,7 @@ impl Album {
         let mut by_name: BTreeMap<&str, Vec<TrashItem>> = BTreeMap::new();
         let removals = Removals::of(self);
 
-        for GoneImage { newest, removal, has_several_entries } in self.gone_images() {
+        for GoneImage { newest, removal, has_several_entries, is_taken_back } in self.gone_images() {
             let Some(removal) = removal.filter(|_| !self.is_in_album_again(newest)) else { continue };
             let (entry, real_removal) = if has_several_entries {
                 removals.real_departure(newest, removal)
@@ -117,7 +122,12 @@ impl Album {
                 (newest, removal)
             };
 
-            by_name.entry(self.name_now(entry)).or_default().push(TrashItem { entry, removal, real_removal });
+            by_name.entry(self.name_now(entry)).or_default().push(TrashItem {
+                entry,
+                removal,
+                real_removal,
+                is_taken_back,
+            });
         }
         by_name
     }
@@ -132,7 +142,12 @@ impl Album {
         for entry in self.all_facts().filter(|fact| self.is_removed_image(*fact)) {
             let keys = live::image_keys(&self.graph, entry);
             let index = *by_name_and_file.entry((keys.name, keys.hash)).or_insert_with(|| {
-                gone_images.push(GoneImage { newest: entry, removal: None, has_several_entries: false });
+                gone_images.push(GoneImage {
+                    newest: entry,
+                    removal: None,
+                    has_several_entries: false,
+                    is_taken_back: true,
+                });
                 gone_images.len() - 1
             });
             let GoneImage { newest, has_several_entries, .. } = &mut gone_images[index];
@@ -143,8 +158,13 @@ impl Album {
             by_entry.insert(entry, index);
         }
         // Then the last removal of each group. An entry does not know who removed it, so all ops are asked.
+        let mut undos: BTreeMap<OpNumber, bool> = BTreeMap::new();
         for (op, fact) in self.all_removals() {
             let Some(index) = by_entry.get(&fact) else { continue };
+            let is_undo = *undos.entry(op).or_insert_with(|| self.is_undo_or_restore(op));
+            gone_images[*index].is_taken_back &=
+                is_undo && self.graph.user_of(op) == self.graph.user_of(fact.op);
+
             let last_removal = &mut gone_images[*index].removal;
             if last_removal.is_none_or(|last| self.graph.op_order(last) < self.graph.op_order(op)) {
                 *last_removal = Some(op);
@@ -169,7 +189,7 @@ impl Album {
     }
 
     fn gone_view(&self, item: TrashItem, name: String) -> Option<GoneView> {
-        let TrashItem { entry, removal, real_removal } = item;
+        let TrashItem { entry, removal, real_removal, is_taken_back } = item;
         let image = self.image_now(entry)?;
         Some(GoneView {
             id: self.fact_id(entry),
@@ -180,6 +200,7 @@ impl Album {
             removal: self.graph.node(removal).hash,
             removed_by: self.graph.author(real_removal),
             lamport: self.graph.node(removal).lamport,
+            is_taken_back,
         })
     }
 }

@@ -64,4 +64,12 @@ impl Album {
         let ratings = self.live.ratings.of_file(&self.graph, *blob).chain(carried);
         ratings.filter(|rating| self.user_of(*rating) == *user).map(|rating| self.fact_id(rating)).collect()
     }
+
+    /// The files that a user has rated, whether or not they are in the album. A file may come several times.
+    pub fn files_rated_by(&self, user: &UserId) -> impl Iterator<Item = BlobHash> + use<'_> {
+        let user = *user;
+        let ratings = self.live.ratings.index.iter().chain(self.live.others_stars.index.iter());
+        let own = ratings.filter(move |rating| self.user_of(*rating) == user);
+        own.filter_map(|rating| self.graph.packed(rating).rated())
+    }
 }

@@ -74,7 +74,7 @@ async fn check_home(home: PathBuf, ui: &Ui) -> Result<(CheckedHome, Option<Failu
             &cli::node_features(),
             LOCK_WAIT,
             &mut |so_far| {
-                meter.update(&Progress::new("checking", so_far.checked, so_far.total, "images"));
+                meter.update(&Progress::new("checking", so_far.checked, so_far.total, "files"));
                 // The check goes on.
                 true
             },

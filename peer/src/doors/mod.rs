@@ -133,6 +133,7 @@ impl Invocation {
         let program_flags = &self.flags;
         let line_has_password = line.password_file.is_some() || line.password_stdin;
         GlobalFlags {
+            album_is_inherited: line.album.is_none(),
             album: line.album.or_else(|| program_flags.album.clone()),
             json: line.json || program_flags.json,
             no_input: line.no_input || program_flags.no_input,

@@ -134,6 +134,10 @@ pub(crate) fn sync_request(task: &DoorTask) -> Option<Request> {
         DoorTask::AddVault { request, .. } if request.is::<AddLibrary>() => {
             return Some(cli::api::SendToVaults {}.into());
         }
+        // Only the node knows in which album these have written.
+        DoorTask::Ask(request) if request.is::<cli::api::Undo>() || request.is::<cli::api::InAllAlbums>() => {
+            Some(node::images::view::LAST_CHANGED_ALBUM.into())
+        }
         DoorTask::Ask(request) | DoorTask::AddVault { request, .. } if request.changes() => {
             request.changed_album().map(AlbumLabel::from)
         }

@@ -1,4 +1,5 @@
-//! Only `node::custody` counts the places of a file, so that no feature can call a photo safe by a rule of its own.
+//! Only `node::custody` counts the places of a file, so that no feature can call a photo safe by a rule of its own. Likewise only
+//! `node::photos` counts photos.
 
 use super::{crate_folders, read_toml, root, sources};
 
@@ -50,4 +51,41 @@ fn nothing_but_custody_counts_copies() {
 
     assert!(allowed_calls > 0, "the calls have other names now");
     assert!(offences.is_empty(), "ask node::custody::Custody instead:\n{}", offences.join("\n"));
+}
+
+/// These count photos that come from somewhere else than an album's entries: a link, a choice on a screen, a report on safety.
+const OTHER_COUNTS_OF_PHOTOS: [&str; 13] = [
+    "command/core/src/changes/activity.rs",
+    "command/core/src/common/safety.rs",
+    "albums/commands/src/images/export_web/mod.rs",
+    "editing/commands/src/editing/filter/report.rs",
+    "editing/commands/src/viewing/browse_album.rs",
+    "publish/commands/src/change_link.rs",
+    "publish/commands/src/list_published.rs",
+    "publish/commands/src/view_link.rs",
+    "search/commands/src/duplicates.rs",
+    "status/commands/src/notices/wording.rs",
+    "ui/browse/src/view/bars.rs",
+    "ui/gallery-api/src/page_command/photos/report.rs",
+    "sync/node/src/photos/count.rs",
+];
+
+#[test]
+fn a_message_counts_photos_by_their_type_or_else_says_files() {
+    let mut allowed_count = 0;
+    for (path, code) in
+        super::shipped_code_in(&["crates/command", "crates/features", "crates/sync", "crates/ui", "peer"])
+    {
+        let code: String = code.split_whitespace().collect();
+        assert!(!code.contains(r#""image","images""#), "{path}: use PhotoCount, or human::files");
+
+        if code.contains(r#""photo","photos""#) {
+            assert!(
+                OTHER_COUNTS_OF_PHOTOS.iter().any(|allowed| path.ends_with(allowed)),
+                "{path}: use PhotoCount"
+            );
+            allowed_count += 1;
+        }
+    }
+    assert_eq!(allowed_count, OTHER_COUNTS_OF_PHOTOS.len());
 }

@@ -75,9 +75,20 @@ pub enum News {
         /// The hash of its source, and the recipe that was applied to it. `None` for an image that is no version.
         version_of: Option<String>,
         recipe: Option<String>,
+        /// Whether it is no photo by itself, but a version, a RAW file or the video of a Live Photo.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        beneath: bool,
     },
     /// An image left the album.
-    ImageRemoved { name: String, hash: String, author: String, by: String },
+    ImageRemoved {
+        name: String,
+        hash: String,
+        author: String,
+        by: String,
+        /// Whether it is no photo by itself, but a version, a RAW file or the video of a Live Photo.
+        #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+        beneath: bool,
+    },
     /// An image's bytes are here and verified.
     BytesReady {
         name: String,

@@ -24,6 +24,11 @@ pub fn count(n: u64, one: &str, many: &str) -> String {
     if n == 1 { format!("1 {one}") } else { format!("{} {many}", group_digits(n)) }
 }
 
+/// `1 file`, `1,200 files`.
+pub fn files(n: u64) -> String {
+    count(n, "file", "files")
+}
+
 /// A number with its digits in groups: `1,203`.
 pub fn group_digits(n: u64) -> String {
     let digits = n.to_string();

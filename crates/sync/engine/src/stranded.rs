@@ -4,6 +4,7 @@
 //! Who removes a copy in favour of another says so in a *copy line*, a comment on the one that goes. Files that such lines link are
 //! one photo.
 
+use crdt::note::CopyLine;
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::header::{Header, OpRef};
@@ -12,36 +13,8 @@ use crdt::note::Field;
 use crdt::story::GoneView;
 use crdt::{Album, ImageView};
 
-/// How a copy line begins if a person chose the copy that stays, and if the program did.
-const OPENINGS: [&str; 2] = ["Removed in favour of the copy ", "Removed in favour of the better copy "];
 /// How many lines of a copy are held against how many removals. Honest members need one for each who wrote apart from the others.
 const OPS_WEIGHED_MAX: usize = 8;
-
-/// What a copy line says.
-#[derive(Debug, Clone, Copy, PartialEq, Eq)]
-pub struct CopyLine {
-    /// The copy that stays.
-    pub kept: BlobHash,
-    /// Whether the program found it to be the better one.
-    pub is_better: bool,
-}
-
-impl CopyLine {
-    /// The text of the comment.
-    pub fn text(self) -> String {
-        format!("{}{}", OPENINGS[usize::from(self.is_better)], self.kept.hex())
-    }
-
-    /// `None` for any other comment.
-    pub fn read(text: &str) -> Option<Self> {
-        [false, true].into_iter().find_map(|is_better| {
-            Some(Self {
-                kept: BlobHash::from_hex(text.strip_prefix(OPENINGS[usize::from(is_better)])?)?,
-                is_better,
-            })
-        })
-    }
-}
 
 /// A stranded photo.
 pub struct Photo {
@@ -134,7 +107,7 @@ impl<'a> Removals<'a> {
         let (mut copies, mut lines_of_copies, mut plain_ops) = (Vec::new(), Vec::new(), BTreeSet::new());
         for file in &files {
             let removing = || self.removing_ops.get(file).into_iter().flatten().copied();
-            let comments = self.album.comments(file).into_iter();
+            let comments = self.album.copy_lines(file).into_iter();
             let mut lines =
                 Vec::from_iter(comments.filter_map(|it| Some((it.id, CopyLine::read(&it.note.value?)?))));
             // Anybody can type such a comment.

@@ -55,7 +55,7 @@ pub(crate) async fn list_images(
     };
     let limit = query.limit.unwrap_or(PAGE_IMAGES_DEFAULT);
     if limit > PAGE_IMAGES_MAX {
-        return refuse_query(&format!("{limit} images at once; the most is {PAGE_IMAGES_MAX}"));
+        return refuse_query(&format!("{limit} files at once; the most is {PAGE_IMAGES_MAX}"));
     }
     let select = SelectFlags {
         sort: query.sort,
@@ -186,8 +186,7 @@ pub(crate) async fn list_trash(
     let Ok(Query(TrashQuery { offset })) = query else {
         return refuse_query("offset is a number");
     };
-    let trash =
-        Trash { limit: Some(PAGE_IMAGES_DEFAULT), offset, counts_earlier_edits: false }.in_album(Some(album));
+    let trash = Trash { limit: Some(PAGE_IMAGES_DEFAULT), offset, lists_photos: false }.in_album(Some(album));
     detailed_response(gallery.node.ask(trash).await, Detail::Full)
 }
 

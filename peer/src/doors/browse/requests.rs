@@ -175,7 +175,9 @@ impl BrowsedAlbum {
             }
             Action::Open(_) => Locate { name: names.remove(0), original: false }.in_album(album).into(),
             Action::Say(text) => Say::new(album, text.clone()).into(),
-            Action::Undo => Undo { command: self.last_change() }.in_album(album).into(),
+            Action::Undo => {
+                Undo { command: self.last_change(), is_for_any_album: false }.in_album(album).into()
+            }
         }
     }
 

@@ -72,7 +72,7 @@ async fn try_forbidden_ops(
     }
     let images = mallory.send_forbidden_ops().await?;
     report.action(format!(
-        "she names herself curator and removes {images} images of others, in ops that are well signed"
+        "she names herself curator and removes {images} files of others, in ops that are well signed"
     ));
     wait_until("all three hold her ops", async || {
         for (peer, before) in all.into_iter().zip(&held_before) {

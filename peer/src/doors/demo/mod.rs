@@ -151,7 +151,7 @@ async fn run_demo(invocation: &Invocation, flags: &Demo, ui: Ui) -> Result<u8> {
         report.print_opening(folder.path());
     }
     if left_out > 0 {
-        ui.print_message(&format!("{left_out} images of that folder stay out of the demo\n"));
+        ui.print_message(&format!("{left_out} files of that folder stay out of the demo\n"));
     }
     if flags.gallery {
         let code = Box::pin(gallery::show(&mut world, &ui, &mut stop_signal)).await;

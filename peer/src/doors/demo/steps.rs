@@ -38,7 +38,7 @@ pub(crate) async fn share_album(world: &mut World, report: &mut Report) -> Resul
     alice.ask(CreateAlbum::new(ALBUM)).await?;
     let added = alice.add_all(paths).await?.added;
     let size = bytes(added.iter().map(|image| image.size).sum());
-    report.action(format!("alice made the album {ALBUM} and added {} images, {size}", added.len()));
+    report.action(format!("alice made the album {ALBUM} and added {} files, {size}", added.len()));
 
     for peer in [bob, carol] {
         alice.ask(AddUser::new(peer.name.clone()).in_current_album()).await?;

@@ -22,7 +22,7 @@ use self::news::{NewsDisplay, TerminalUse};
 use self::own_album::OwnAlbum;
 use self::prompt_text::format_prompt;
 use self::reader::{ReadResult, Reader};
-use self::recent_changes::RecentChanges;
+
 use self::recent_chat::RecentChat;
 use super::interrupt::Interrupt;
 use super::line_meaning::NextPage;
@@ -49,7 +49,7 @@ mod paste;
 mod paste_end;
 pub(super) mod prompt_text;
 pub(super) mod reader;
-mod recent_changes;
+
 mod recent_chat;
 mod result;
 mod run_line;
@@ -91,7 +91,7 @@ struct Prompt<'a> {
     news: NewsDisplay,
     album: OwnAlbum,
     recent_chat: RecentChat,
-    recent_changes: RecentChanges,
+
     start: Instant,
     /// The process of another program's node, while that is suspended.
     suspended_node: Option<u32>,
@@ -133,7 +133,7 @@ impl<'a> Prompt<'a> {
             news,
             album: OwnAlbum::new(invocation.flags.album.clone()),
             recent_chat: RecentChat::default(),
-            recent_changes: RecentChanges::default(),
+
             start: Instant::now(),
             suspended_node: None,
             last_facts: PromptFacts::default(),

@@ -28,14 +28,14 @@ impl OwnAlbum {
         self.flag.clone().or_else(|| self.label.clone())
     }
 
-    /// The id of the album, once the prompt has settled on one.
-    pub(crate) fn id(&self) -> Option<&str> {
-        self.label.as_deref()
-    }
-
     /// Completes the flags of a line. `named` is the line's own `--album`.
     pub(crate) fn fill_in(&self, flags: GlobalFlags, named: Option<AlbumLabel>) -> GlobalFlags {
-        GlobalFlags { album: named.or_else(|| self.flag.clone()), prompt_album: self.label.clone(), ..flags }
+        GlobalFlags {
+            album_is_inherited: named.is_none(),
+            album: named.or_else(|| self.flag.clone()),
+            prompt_album: self.label.clone(),
+            ..flags
+        }
     }
 
     /// Asks the node for the state that the prompt shows, and settles on the album that it names. `None` if it does not answer.

@@ -121,10 +121,6 @@ impl Prompt<'_> {
         self.ui.scope.note_album_argument(&task, self.album.label().as_deref());
         let task = self.own_undo(&task).unwrap_or(task);
 
-        let change_before = tokio::select! {
-            change = self.recent_changes.look_before(&task, &self.host.control) => change,
-            () = interrupt.pressed() => return None,
-        };
         let own_task = self.album.apply_to(task.clone(), &self.host.control).await;
 
         // `show_missed_changes` lets the news go on.
@@ -147,13 +143,6 @@ impl Prompt<'_> {
             matches!(&result, Some(Err(CommandError::Failure(failure))) if failure.code != Code::Partial);
         if !has_done_nothing {
             self.recent_chat.note(&task);
-
-            if let Some(before) = change_before {
-                tokio::select! {
-                    () = self.recent_changes.note(&task, before, &self.host.control) => {}
-                    () = interrupt.pressed() => {}
-                }
-            }
         }
 
         if goes_online && matches!(result, Some(Ok(()))) {
@@ -173,21 +162,13 @@ impl Prompt<'_> {
         result
     }
 
-    /// What an `/undo` without digits means, if the last thing done at this prompt was a chat line, or a change in another album.
+    /// What an `/undo` without digits means, if the last thing done at this prompt was a chat line.
     fn own_undo(&mut self, task: &DoorTask) -> Option<DoorTask> {
         if task.request::<Undo>()?.command.is_some() {
             return None;
         }
 
-        let named_album = self.ui.scope.get().album;
-        let chat_removal = self.recent_chat.undo(named_album.as_deref());
-        if chat_removal.is_some() || named_album.is_some() {
-            return chat_removal;
-        }
-
-        let (undo, album) = self.recent_changes.take_undo_elsewhere(self.album.id())?;
-        self.ui.scope.set_album(Some(album.into()));
-        Some(undo)
+        self.recent_chat.undo(self.ui.scope.get().album.as_deref())
     }
 
     /// After the invitation that `line` has made. While the question stands, no news appears.

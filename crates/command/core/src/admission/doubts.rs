@@ -8,7 +8,7 @@ use crate::command::asking::require_yes_to;
 use crate::entrances::{Feed, upload_audience_text};
 use crate::prelude::*;
 use crate::reveals::Doubt;
-use crate::selection::all_albums::library;
+use node::photos::library;
 
 /// Most doubts that a question names.
 pub(super) const NAMED_MAX: usize = 5;

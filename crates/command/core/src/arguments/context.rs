@@ -125,6 +125,11 @@ impl Context<'_> {
         self.flags.album.clone()
     }
 
+    /// Whether this very line has `--album`, and not only its prompt or script.
+    pub fn line_names_album(&self) -> bool {
+        self.flags.album.is_some() && !self.flags.album_is_inherited
+    }
+
     /// The album that the prompt is in, whatever `--album` says.
     pub fn prompt_album(&self) -> Option<AlbumLabel> {
         self.flags.prompt_album.clone()

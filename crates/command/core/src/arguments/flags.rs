@@ -30,6 +30,9 @@ pub struct GlobalFlags {
     /// Whether those two were given to the prompt or the script as a whole, and so mean the account's password.
     #[arg(skip)]
     pub password_is_inherited: bool,
+    /// Whether `album` was given to the prompt or the script as a whole, and not on this line.
+    #[arg(skip)]
+    pub album_is_inherited: bool,
     /// At a prompt: the album that it is in, which takes the place of the current one.
     #[arg(skip)]
     pub prompt_album: Option<AlbumLabel>,

@@ -1,6 +1,7 @@
 //! Sums up what members did in an album, in one line for each. The prompt prints this for what a person has missed, and for news that
 //! comes in a flood. However much has happened, it takes at most nine lines.
 
+use node::photos::{PhotoCount, Photos};
 use std::cell::LazyCell;
 
 use crdt::note::{Field, Note};
@@ -32,8 +33,11 @@ pub struct Activity {
 #[derive(Debug, Clone, Copy, Default, PartialEq, Serialize, Deserialize)]
 #[serde(default)]
 pub struct ChangeCounts {
+    /// Files, and the photos among them.
     pub added: u64,
+    pub added_photos: PhotoCount,
     pub removed: u64,
+    pub removed_photos: PhotoCount,
     #[serde(skip_serializing_if = "is_zero")]
     edited: u64,
     /// The photos whose edits the member's computer has merged.
@@ -58,22 +62,26 @@ impl ChangeCounts {
         counts.into_iter().fold(0, u64::saturating_add)
     }
 
-    /// `added 12 images, rated 60 images and wrote 1 comment`
+    /// `added 12 photos, gave 60 ratings and wrote 1 comment`
     fn text(&self) -> String {
         let parts = [
-            ("added", self.added, "image", "images"),
-            ("removed", self.removed, "image", "images"),
             ("edited", self.edited, "photo", "photos"),
             ("merged the edits of", self.merged, "photo", "photos"),
-            ("rated", self.rated, "image", "images"),
+            ("gave", self.rated, "rating", "ratings"),
             ("wrote", self.comments, "comment", "comments"),
             ("sent", self.chat_lines, "chat line", "chat lines"),
             ("made", self.other, "other change", "other changes"),
         ];
         let parts = parts.into_iter().filter(|(_, count, ..)| *count > 0);
-        let mut texts: Vec<String> = parts
-            .map(|(verb, count, one, many)| format!("{verb} {}", human::count(count, one, many)))
-            .collect();
+        let of_files =
+            [("added", self.added, self.added_photos), ("removed", self.removed, self.removed_photos)];
+        let of_files = of_files.into_iter().filter(|(_, files, _)| *files > 0);
+
+        let mut texts: Vec<String> =
+            of_files.map(|(verb, files, photos)| format!("{verb} {}", photos.with_files(files))).collect();
+        texts.extend(
+            parts.map(|(verb, count, one, many)| format!("{verb} {}", human::count(count, one, many))),
+        );
 
         let last = texts.pop().unwrap_or_default();
         if texts.is_empty() { last } else { format!("{} and {last}", texts.join(", ")) }
@@ -111,19 +119,38 @@ impl Activity {
                 || (note.field == Field::Top && note.value.as_ref().is_some_and(was_replaced))
         };
 
+        let (mut added, mut removed) = (BTreeMap::<String, Vec<_>>::new(), BTreeMap::<String, Vec<_>>::new());
         for (user, element) in album.live_after(op_count) {
-            match album.guest_of(&element.fact, user) {
-                Some(guest) => activity.count_fact(&guest.signature(), &element.fact),
-                None if Some(user) != node.user() => {
-                    activity.count_own_fact(album, &node.name_of(&user), &element, &shows_edit)
-                }
-                None => {}
+            let guest = album.guest_of(&element.fact, user);
+            if guest.is_none() && Some(user) == node.user() {
+                continue;
+            }
+
+            let author = guest.map_or_else(|| node.name_of(&user), crdt::note::Guest::signature);
+            if let Fact::Image(image) = &element.fact {
+                added.entry(author.clone()).or_default().push(image.hash);
+            }
+            match guest {
+                Some(_) => activity.count_fact(&author, &element.fact),
+                None => activity.count_own_fact(album, &author, &element, &shows_edit),
             }
         }
         for (user, id) in removals_by_others(node, album, op_count) {
             if !album.entry_now(&id).is_some_and(|image| album.is_earlier_edit(&image)) {
-                activity.counts_of(&node.name_of(&user)).removed += 1;
+                removed.entry(node.name_of(&user)).or_default().push(id);
             }
+        }
+
+        let photos = Photos::of_album(node, album);
+        for (author, files) in added {
+            if let Some(counts) = activity.members.get_mut(&author) {
+                counts.added_photos = photos.count_tops(files);
+            }
+        }
+        for (author, entries) in removed {
+            let counts = activity.counts_of(&author);
+            (counts.removed, counts.removed_photos) =
+                (entries.len() as u64, PhotoCount::of_entries(album, &entries).0);
         }
         activity
     }
@@ -160,6 +187,7 @@ impl Activity {
             Fact::Image(_) => self.counts_of(author).added += 1,
             Fact::Rating { .. } => self.counts_of(author).rated += 1,
             Fact::Chat { text, .. } => self.add_chat_line(author, text),
+            Fact::Note(note) if crdt::note::CopyLine::of(note).is_some() => {}
             Fact::Note(note) if note.field == Field::Comment => self.counts_of(author).comments += 1,
             // A source is written beside an image, and is no change of its own.
             Fact::Note(note) if note.field != Field::Source => self.counts_of(author).other += 1,

@@ -4,7 +4,9 @@
 //! A command is what one user did at one go, in one or several signed edits (ops). An op is on hold if its author had no
 //! right to it: it is kept, but has no effect.
 
-use crdt::note::Field;
+use super::edit_change::EditChange;
+use node::photos::PhotoCount;
+use std::collections::BTreeMap;
 
 use crate::arguments::period;
 use crate::changes::notes::Notes;
@@ -13,6 +15,9 @@ use crate::prelude::*;
 
 /// Width of a name within a sentence, in columns.
 const NAME_COLUMNS: usize = 40;
+
+/// Up to so many photos are named in a sentence. More are counted.
+pub(super) const NAMED_MAX: usize = 3;
 
 /// One command, as `log` and `undo` show it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -69,6 +74,9 @@ pub enum Effect {
         /// In a brief log: how many images got these stars, of which this is the first.
         #[serde(default, skip_serializing_if = "Option::is_none")]
         count: Option<u64>,
+        /// How many photos this adds to those that the command has rated.
+        #[serde(default)]
+        photos: PhotoCount,
     },
     /// Wrote captions, tags, comments or the like.
     Noted(Notes),
@@ -116,8 +124,11 @@ pub enum Effect {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct ImageNames {
-    /// How many images there are.
+    /// How many files there are.
     pub count: u64,
+    /// How many of them are photos by themselves. These come first.
+    #[serde(default)]
+    pub photos: PhotoCount,
     /// The names of the first hundred.
     pub images: Vec<NamedImage>,
 }
@@ -148,8 +159,8 @@ pub fn short_name(text: &str) -> String {
 
 /// What a command did, in words, without who did it.
 pub fn effects_text(effects: &[Effect]) -> String {
-    if let Some(text) = edit_text("edited", effects) {
-        return text;
+    if let Some(edit) = EditChange::of(effects) {
+        return edit.text("edited");
     }
 
     // A purge removes its images too, for older programs.
@@ -159,8 +170,19 @@ pub fn effects_text(effects: &[Effect]) -> String {
         Effect::Restored(names) if lacks_files => image_names_text("the album again lists", names),
         _ => effect_text(effect),
     };
-    let effects = effects.iter().filter(|effect| !(is_purge && matches!(effect, Effect::Removed(_))));
-    effects.map(text).collect::<Vec<_>>().join("; ")
+    let is_told = |effect: &&Effect| match effect {
+        Effect::Removed(_) => !is_purge,
+        Effect::Rated { .. } => false,
+        _ => true,
+    };
+
+    // The ratings stand where the first of them is.
+    let first_rating = effects.iter().position(|effect| matches!(effect, Effect::Rated { .. }));
+    let (before, after) = effects.split_at(first_rating.unwrap_or(0));
+    let mut texts: Vec<String> = before.iter().filter(is_told).map(text).collect();
+    texts.extend(rating_texts(after));
+    texts.extend(after.iter().filter(is_told).map(text));
+    texts.join("; ")
 }
 
 /// The same for a command that has carried photos into a successor. Its effects may be anybody's work.
@@ -171,38 +193,32 @@ pub fn inherited_text(effects: &[Effect]) -> String {
 
 /// The same for a command that has merged edits. `None` if it shows no picture.
 pub fn merge_text(effects: &[Effect]) -> Option<String> {
-    edit_text("merged the edits of", effects)
+    EditChange::of(effects).map(|edit| edit.text("merged the edits of"))
 }
 
-/// `edited a.jpg: golden, cropped`. `None` unless the command has only brought pictures to show for photos, or taken such back.
-fn edit_text(verb: &str, effects: &[Effect]) -> Option<String> {
-    let are_versions = |names: &ImageNames| names.images.iter().all(|image| image.version_of.is_some());
-    let (mut pictures, mut removed, mut chosen, mut taken_back) = (None, None, None, None);
+/// A clause for each rating, or one for each number of stars if they are many.
+fn rating_texts(effects: &[Effect]) -> Vec<String> {
+    let ratings: Vec<&Effect> =
+        effects.iter().filter(|effect| matches!(effect, Effect::Rated { .. })).collect();
+    let is_summed_up = |effect: &&Effect| matches!(effect, Effect::Rated { count: Some(_), .. });
+    if ratings.len() <= NAMED_MAX && !ratings.iter().any(is_summed_up) {
+        return ratings.into_iter().map(effect_text).collect();
+    }
 
-    for effect in effects {
-        match effect {
-            Effect::Added(names) | Effect::Restored(names) if are_versions(names) => pictures = Some(names),
-            Effect::Removed(names) if are_versions(names) => removed = Some(names),
-            Effect::Noted(notes) if notes.field == Field::Top => chosen = Some(notes),
-            Effect::Unnoted(notes) if notes.field == Field::Top => taken_back = Some(notes),
-            // An edit is turned like its photo.
-            Effect::Noted(notes) | Effect::Unnoted(notes) if notes.field == Field::Turn => {}
-            _ => return None,
+    let mut by_stars: BTreeMap<Option<u8>, PhotoCount> = BTreeMap::new();
+    for effect in ratings {
+        if let Effect::Rated { stars, photos, .. } = effect {
+            *by_stars.entry(*stars).or_default() += *photos;
         }
     }
-    let Some((pictures, chosen)) = pictures.zip(chosen) else {
-        return removed.and(taken_back).map(|notes| format!("took back the edit of {}", notes.photos()));
-    };
+    by_stars.into_iter().map(|(stars, photos)| rating_text(&photos.to_string(), stars)).collect()
+}
 
-    // A picture from another program has no steps that could be summed up.
-    let recipes = pictures.images.iter().filter_map(|image| image.recipe.as_deref());
-    let known = recipes.filter(|recipe| recipe.parse::<filters::Recipe>().is_ok());
-    let summaries: Vec<String> = known.map(filters::edit::summary).collect();
-
-    let is_of_all =
-        |first: &&String| summaries.iter().filter(|other| other == first).count() as u64 == chosen.count;
-    let summary = summaries.first().filter(is_of_all).map(|summary| format!(": {summary}"));
-    Some(format!("{verb} {}{}", chosen.photos(), summary.unwrap_or_default()))
+fn rating_text(photos: &str, stars: Option<u8>) -> String {
+    match stars {
+        Some(stars) => format!("rated {photos} {}", human::count(stars.into(), "star", "stars")),
+        None => format!("took back the rating of {photos}"),
+    }
 }
 
 fn effect_text(effect: &Effect) -> String {
@@ -224,14 +240,9 @@ fn effect_text(effect: &Effect) -> String {
             format!("let the trash expire after {}", period::text(Duration::from_secs(*seconds)))
         }
         Effect::Expiry { after: None } => "ended the expiry of the trash".to_owned(),
-        Effect::Rated { name: image, stars, before, count, .. } => {
-            let image =
-                count.map_or_else(|| short_name(image), |count| human::count(count, "image", "images"));
-            let rating_text = match stars {
-                Some(stars) => format!("rated {image} {}", human::count((*stars).into(), "star", "stars")),
-                None => format!("took back the rating of {image}"),
-            };
-            rating_text + &before.map(|before| format!(" (was {before})")).unwrap_or_default()
+        Effect::Rated { name, stars, before, .. } => {
+            rating_text(&short_name(name), *stars)
+                + &before.map(|before| format!(" (was {before})")).unwrap_or_default()
         }
         Effect::Noted(notes) => notes.text(),
         Effect::Unnoted(notes) => notes.taken_back_text(),
@@ -261,35 +272,41 @@ fn effect_text(effect: &Effect) -> String {
     }
 }
 
-/// `added a.jpg`, `added 300 images: a.jpg, b.jpg and 298 more`.
+/// `added a.jpg`, `added 300 photos: a.jpg, b.jpg and 298 more`.
 fn image_names_text(verb: &str, names: &ImageNames) -> String {
-    // Twins can be told only where all entries are named.
-    let (is_cut, mut seen) = (names.count > names.images.len() as u64, BTreeSet::new());
-    // A version that comes and goes with its photo is a part of that.
-    let files: BTreeSet<&Hex<BlobHash>> = names.images.iter().map(|image| &image.hash).collect();
-    let is_photo =
-        |image: &NamedImage| image.version_of.as_ref().is_none_or(|source| !files.contains(source));
-    let shown = names
-        .images
-        .iter()
-        .filter(|image| is_cut || (is_photo(image) && seen.insert((&image.name, &image.hash))));
-    let shown: Vec<String> = shown.map(|image| image.name.clone()).collect();
-    names_text(verb, &shown, if is_cut { names.count } else { shown.len() as u64 })
+    let mut seen = BTreeSet::new();
+    let once = names.images.iter().filter(|image| seen.insert(image.hash));
+    let mut first_names: Vec<String> = once.map(|image| image.name.clone()).collect();
+
+    if names.photos.is_zero() {
+        let count =
+            if names.count > names.images.len() as u64 { names.count } else { first_names.len() as u64 };
+        return names_text(verb, &first_names, count, human::files(count));
+    }
+
+    // What comes and goes with a photo is a part of that.
+    first_names.truncate(names.photos.get() as usize);
+    names_text(verb, &first_names, names.photos.get(), names.photos.to_string())
 }
 
 fn purged_names_text(verb: &str, names: &PurgedNames) -> String {
-    names_text(verb, &names.images.iter().map(|image| image.name.clone()).collect::<Vec<_>>(), names.count)
+    names_text(
+        verb,
+        &names.images.iter().map(|image| image.name.clone()).collect::<Vec<_>>(),
+        names.count,
+        human::files(names.count),
+    )
 }
 
-fn names_text(verb: &str, first_names: &[String], count: u64) -> String {
+fn names_text(verb: &str, first_names: &[String], count: u64, counted: String) -> String {
     match (first_names, count) {
         ([one], 1) => format!("{verb} {}", short_name(one)),
         (all, 2 | 3) => format!("{verb} {}", human::list_names(all, 3)),
         ([one, two, ..], count) => {
             let (one, two, more) = (short_name(one), short_name(two), count - 2);
-            format!("{verb} {count} images: {one}, {two} and {more} more")
+            format!("{verb} {counted}: {one}, {two} and {more} more")
         }
-        (_, count) => format!("{verb} {}", human::count(count, "image", "images")),
+        _ => format!("{verb} {counted}"),
     }
 }
 

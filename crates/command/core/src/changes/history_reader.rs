@@ -5,12 +5,14 @@
 //! says what a command did as `Deed`s, which become the [`Effect`]s of a [`LogEntry`]. A command is on hold (`held`) if its
 //! author had no right to it: it is kept, but has no effect.
 
+use super::photo_counts::count_photos;
 use crdt::history::{Command, Deed, Entry, Held, HeldReason};
 use crdt::revoked_work::open_commands;
 use crdt::story::HistoryNames;
 use crdt::undo::Removals;
 use crdt::{FactId, Found};
 use node::images::view::ambiguous_name_failure;
+use node::photos::{PhotoCount, Photos};
 
 use crate::changes::effects::{Effect, ImageNames, LogEntry, NamedImage, PurgedNames, RemovedEntry};
 use crate::changes::notes::Notes;
@@ -26,6 +28,7 @@ pub struct HistoryReader<'a> {
     node: &'a Snapshot,
     pub album: &'a Album,
     removals: Removals<'a>,
+    photos: Photos<'a>,
     image_names: HistoryNames<'a>,
     /// Names that were looked up already.
     names: BTreeMap<UserId, String>,
@@ -43,6 +46,7 @@ impl<'a> HistoryReader<'a> {
             node,
             album,
             removals: Removals::of(album),
+            photos: Photos::of_album(node, album),
             image_names: HistoryNames::of(album),
             names: BTreeMap::new(),
             still_held: None,
@@ -141,15 +145,15 @@ impl<'a> HistoryReader<'a> {
         }
 
         if !self.is_brief {
-            let deeds = without_replaced_entry(self.album.deeds(command));
-            return deeds.into_iter().map(|deed| self.effect_in(command, deed)).collect();
+            let mut deeds = as_people_see(self.album.deeds(command));
+            return self.effects_of_deeds(command, &mut deeds);
         }
         if let Some(effects) = summaries::read_effects(self.node, self.album, &self.image_names, command) {
             return effects;
         }
 
-        let deeds = without_replaced_entry(self.album.deeds_in_brief(command));
-        let effects: Vec<Effect> = deeds.iter().map(|deed| self.effect_in(command, deed.clone())).collect();
+        let mut deeds = as_people_see(self.album.deeds_in_brief(command));
+        let effects = self.effects_of_deeds(command, &mut deeds);
         if let Some(summary) = Summary::of(command, &deeds, &effects)
             && !summaries::has_purged_notes(self.album, &effects)
         {
@@ -158,19 +162,24 @@ impl<'a> HistoryReader<'a> {
         effects
     }
 
-    fn effect_in(&mut self, command: &Command, deed: Deed) -> Effect {
-        match deed {
+    /// The lists of the deeds are sorted as those of the effects are.
+    fn effects_of_deeds(&mut self, command: &Command, deeds: &mut [Deed]) -> Vec<Effect> {
+        let counts = count_photos(&self.photos, self.album, command, deeds);
+
+        let effect = |(deed, photos): (&Deed, PhotoCount)| match deed {
             Deed::Limited { user, .. } if node::albums::confirms_quit(self.album, command) => {
-                Effect::MemberQuit { user: self.name(&user) }
+                Effect::MemberQuit { user: self.name(user) }
             }
-            deed => self.effect(deed),
-        }
+            deed => self.effect(deed.clone(), photos),
+        };
+        deeds.iter().zip(counts).map(effect).collect()
     }
 
     /// Turns what the album says about a command into an effect with names.
-    fn effect(&mut self, deed: Deed) -> Effect {
+    fn effect(&mut self, deed: Deed, photos: PhotoCount) -> Effect {
         let image_names = |images: Vec<Entry>, count| ImageNames {
             count: count as u64,
+            photos,
             images: images.into_iter().map(|entry| named_image(&self.image_names, entry)).collect(),
         };
         let purged_names = |files: Vec<BlobHash>, count| {
@@ -186,7 +195,7 @@ impl<'a> HistoryReader<'a> {
             Deed::Restored { images, count } => Effect::Restored(image_names(images, count)),
             Deed::Removed { images, count } => Effect::Removed(image_names(images, count)),
             Deed::Rated { image, stars, before } => {
-                Effect::Rated { name: String::new(), hash: image.into(), stars, before, count: None }
+                Effect::Rated { name: String::new(), hash: image.into(), stars, before, count: None, photos }
             }
             Deed::RatedMany { image, stars, count } => Effect::Rated {
                 name: String::new(),
@@ -194,10 +203,15 @@ impl<'a> HistoryReader<'a> {
                 stars,
                 before: None,
                 count: Some(count as u64),
+                photos,
             },
             Deed::Noted { field, notes, count, is_taken_back } => {
-                let notes =
-                    Notes { field, count: count as u64, notes: notes.into_iter().map(Into::into).collect() };
+                let notes = Notes {
+                    field,
+                    count: count as u64,
+                    photos,
+                    notes: notes.into_iter().map(Into::into).collect(),
+                };
                 if is_taken_back { Effect::Unnoted(notes) } else { Effect::Noted(notes) }
             }
             Deed::Renamed { name } => Effect::Renamed { name },
@@ -314,8 +328,21 @@ pub fn find_past_image(album: &Album, name: &str) -> Result<(String, BlobHash)> 
     }
 }
 
-/// Adding one's own images again replaces their entries. To people that is no removal.
-fn without_replaced_entry(mut deeds: Vec<Deed>) -> Vec<Deed> {
+/// Leaves out what the program has done only for itself.
+fn as_people_see(mut deeds: Vec<Deed>) -> Vec<Deed> {
+    for deed in &mut deeds {
+        if let Deed::Noted { notes, count, .. } = deed {
+            let listed_count = notes.len();
+            notes.retain(|note| crdt::note::CopyLine::of(note).is_none());
+            // `keep-best` writes its lines last, so those beyond the list are of that kind too.
+            if notes.len() < listed_count {
+                *count = notes.len();
+            }
+        }
+    }
+    deeds.retain(|deed| !matches!(deed, Deed::Noted { count: 0, .. }));
+
+    // Adding one's own images again replaces their entries. To people that is no removal.
     if let [
         Deed::Added { images: new, .. } | Deed::Restored { images: new, .. },
         Deed::Removed { images: old, count },

@@ -3,12 +3,14 @@
 pub mod activity;
 pub mod arrivals;
 pub mod carried;
+pub mod edit_change;
 pub mod effects;
 pub mod history_reader;
 pub mod link_notes;
 pub mod moment;
 pub mod notes;
 pub mod overruled;
+mod photo_counts;
 pub mod purged;
 pub mod removers;
 pub mod summaries;

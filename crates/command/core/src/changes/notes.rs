@@ -1,7 +1,9 @@
 //! Puts notes into words, for `/log`, `/undo` and `/why`: captions, tags, comments, new names, dates and the like.
 
+use super::effects::NAMED_MAX;
 use crdt::note::people::{HIDDEN, NO};
 use crdt::note::{Field, Note};
+use node::photos::PhotoCount;
 
 use super::effects::short_name;
 use crate::changes::link_notes::{GUEST_PLACE, SET_UP_FOR_PHONES, UNHEARD, is_permit};
@@ -12,6 +14,9 @@ use crate::prelude::*;
 pub struct Notes {
     pub field: Field,
     pub count: u64,
+    /// How many photos they are about. One note of each comes first.
+    #[serde(default)]
+    pub photos: PhotoCount,
     /// The first hundred.
     pub notes: Vec<NamedNote>,
 }
@@ -55,12 +60,12 @@ impl Notes {
         // News has only the first of many.
         let is_told = self.notes.len() > 1 || self.count == 1;
         if is_told && self.notes.iter().all(is_alike) {
-            return note_text(self.field, first, &self.images());
+            return note_text(self.field, first, &self.photos_text());
         }
 
         // Each note has the angle at which its image stands now, so the angles differ even after one and the same turn.
         if self.field == Field::Turn {
-            return format!("turned {}", self.images());
+            return format!("turned {}", self.photos_text());
         }
 
         let verb = if self.field == Field::Comment { "wrote" } else { "changed" };
@@ -68,23 +73,19 @@ impl Notes {
         format!("{verb} {}: {example}, and {} more", self.counted(), self.count.saturating_sub(1))
     }
 
-    /// The names of the images, or their number if they are many or not all known.
-    fn images(&self) -> String {
-        self.names_or_number("image", "images")
-    }
+    /// The names of the photos, or their number if they are many or not all known.
+    pub(super) fn photos_text(&self) -> String {
+        // News of notes does not count photos.
+        let count = if self.photos.is_zero() { self.count } else { self.photos.get() };
+        let names: Vec<String> =
+            self.notes.iter().take(count as usize).map(|note| note.name.clone()).collect();
 
-    /// As [`Self::images`], for notes that only photos have.
-    pub(super) fn photos(&self) -> String {
-        self.names_or_number("photo", "photos")
-    }
-
-    fn names_or_number(&self, one: &str, many: &str) -> String {
-        let names: Vec<String> = self.notes.iter().map(|note| note.name.clone()).collect();
-
-        if self.count <= 3 && names.len() as u64 == self.count {
-            human::list_names(&names, 3)
+        if names.len() as u64 == count && names.len() <= NAMED_MAX {
+            human::list_names(&names, NAMED_MAX)
+        } else if self.photos.is_zero() {
+            human::files(self.count)
         } else {
-            human::count(self.count, one, many)
+            self.photos.to_string()
         }
     }
 

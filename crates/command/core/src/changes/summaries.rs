@@ -31,6 +31,9 @@ const OPS_MIN: usize = 8;
 pub struct Summary {
     /// How many ops the command had. Those of another member's command arrive one by one.
     op_count: usize,
+    /// A stored summary without this is made again.
+    #[serde(default)]
+    counts_photos: bool,
     effects: Vec<Effect>,
     /// The ids of the images that `effects` name, in their order. They may have been renamed since.
     images: Vec<(ActorId, u64, HeaderHash)>,
@@ -58,7 +61,12 @@ impl Summary {
                 _ => return None,
             }
         }
-        Some(Summary { op_count: command.op_count(), effects: effects.to_vec(), images: ids })
+        Some(Summary {
+            op_count: command.op_count(),
+            counts_photos: true,
+            effects: effects.to_vec(),
+            images: ids,
+        })
     }
 }
 
@@ -73,7 +81,10 @@ pub(super) fn read_effects(
         return None;
     }
     let mut summary = SUMMARIES.get(node.db(), &(album.id(), command.id))?;
-    if summary.op_count != command.op_count() || has_purged_notes(album, &summary.effects) {
+    if summary.op_count != command.op_count()
+        || !summary.counts_photos
+        || has_purged_notes(album, &summary.effects)
+    {
         return None;
     }
 

@@ -23,6 +23,21 @@ pub(crate) fn require_yes_to(
     prompt: &str,
     doubts: &[Doubt],
 ) -> Result<()> {
+    require_yes(facts, text, prompt, "nothing was shared", doubts)
+}
+
+/// The same for a change that overwrites somebody's work.
+pub fn require_yes_to_replace(facts: &impl std::fmt::Debug, text: String) -> Result<()> {
+    require_yes(facts, text, "Replace them?", "nothing was changed", &[])
+}
+
+fn require_yes(
+    facts: &impl std::fmt::Debug,
+    text: String,
+    prompt: &str,
+    after_no: &str,
+    doubts: &[Doubt],
+) -> Result<()> {
     let Ok(mut confirmed) = RUNNING_REQUEST.try_with(Request::clone) else {
         return Err(super::unanswered(text.lines().next().unwrap_or_default()));
     };
@@ -33,7 +48,7 @@ pub(crate) fn require_yes_to(
     }
 
     confirmed.agreed.admitting.push(needed);
-    let question = Question::new(text, prompt, confirmed, Otherwise::Stop("nothing was shared".to_owned()));
+    let question = Question::new(text, prompt, confirmed, Otherwise::Stop(after_no.to_owned()));
     Err(Question { doubts: doubts.iter().take(DOUBTS_MAX).cloned().collect(), ..question }.into())
 }
 

@@ -200,7 +200,7 @@ impl MissingImages {
 
 /// `no member has the original of 1 image in trip: lake.jpg`
 pub fn originals_text(album: &str, count: u64, names: &[String]) -> String {
-    let images = human::count(count, "image", "images");
+    let images = human::files(count);
     let album = shorten(album, 40);
     let more = if count > names.len() as u64 { ", among them" } else { ":" };
 

@@ -38,7 +38,7 @@ impl HeldWork {
             "warning: on hold in {}: {} of a revoked computer, with {}; \0/held {} lists them, and the owner can accept them\n",
             shorten(&self.album, CHOSEN_NAME_COLUMNS),
             human::count(self.commands, "change", "changes"),
-            human::count(self.images, "photo", "photos"),
+            human::files(self.images),
             flag_with_value("album", &self.album)
         )
     }

@@ -80,7 +80,7 @@ impl OpenPurge {
         format!(
             "{} purged {} in {} on another computer; for {} you can cancel that with \0/purges --call-back {} {}",
             shorten(&self.user, USER_NAME_COLUMNS),
-            human::count(self.photos, "photo", "photos"),
+            human::files(self.photos),
             shorten(&self.album, CHOSEN_NAME_COLUMNS),
             period::rough_text(self.seconds_left),
             human::short_id(&self.id),

@@ -34,7 +34,7 @@ impl Amount {
 
     /// `3 images, 8.1 MB`
     pub fn text(&self) -> String {
-        format!("{}, {}", human::count(self.images, "image", "images"), human::bytes(self.bytes))
+        format!("{}, {}", human::files(self.images), human::bytes(self.bytes))
     }
 }
 

@@ -21,8 +21,8 @@ use super::places::Places;
 use super::uncovering::uncovered_lines;
 use super::{Grant, Outside};
 use crate::prelude::*;
-use crate::selection::all_albums::library_with;
 use crate::selection::select::SelectFlags;
+use node::photos::library_with;
 
 /// What boxes hide of the pictures of one album.
 pub struct HiddenParts<'a> {

@@ -1,16 +1,13 @@
 //! The flag `--all-albums`, and the albums that a request's label then stands for.
 
-use std::cell::OnceCell;
+use node::photos::{Photos, library};
 use std::collections::HashMap;
-use std::sync::Arc;
 
+use crdt::ImageView;
 use crdt::note::Field;
-use crdt::{DatedFile, ImageView};
 use node::images::view::HoldingAlbum;
-use node::photos::photo::Photo;
 use node::photos::{Scope, scope};
 use node::stacks::{self, ShownVersion};
-use node::timeline::{self, Timeline};
 
 use crate::prelude::*;
 use crate::selection::image_choice::ImageChoice;
@@ -51,18 +48,7 @@ pub struct ForPhotos {
     pub which: ImageChoice,
 }
 
-/// The albums whose photos are the user's.
-pub fn library(node: &Snapshot) -> impl Iterator<Item = &Album> {
-    let entered = node.engine.albums().filter(|album| node.entered_albums.contains(&album.id()));
-    entered.filter(|album| album.has_genesis() && !album.is_deleted())
-}
-
-/// This album, which may be deleted or archived, and then the user's other albums.
-pub fn library_with<'a>(node: &'a Snapshot, album: &'a Album) -> Vec<&'a Album> {
-    [album].into_iter().chain(library(node).filter(|other| other.id() != album.id())).collect()
-}
-
-/// The entry whose picture and words a photo has among these albums: the first one that lies beneath no other. But whoever hides a
+/// The entry whose picture a photo has among these albums: the first one that lies beneath no other. But whoever hides a
 /// face means the photo, so an album that covers a part of it goes before those that do not.
 pub fn own_entry(node: &Snapshot, albums: &[&Album], file: &BlobHash) -> Option<Shelved> {
     let mut entries = scope::entries_of(albums, file);
@@ -80,12 +66,11 @@ pub fn own_entry(node: &Snapshot, albums: &[&Album], file: &BlobHash) -> Option<
 #[derive(Clone)]
 pub struct Meant {
     pub scope: Scope,
-    is_all: bool,
 }
 
 impl From<AlbumId> for Meant {
     fn from(album: AlbumId) -> Self {
-        Self { scope: album.into(), is_all: false }
+        Self { scope: album.into() }
     }
 }
 
@@ -96,7 +81,7 @@ impl Meant {
             if !is_all {
                 return node.album(label.as_deref()).map(|album| album.id().into());
             }
-            Ok(Self { scope: library(node).map(Album::id).collect(), is_all })
+            Ok(Self { scope: library(node).map(Album::id).collect() })
         };
         node.with(find).await?
     }
@@ -107,10 +92,10 @@ impl Meant {
         node: &Handle,
         read: impl FnOnce(&Shelf<'_>) -> Result<T> + Send + 'static,
     ) -> Result<T> {
-        let (Self { scope, is_all }, handle) = (self.clone(), node.clone());
+        let scope = self.scope.clone();
         let off_loop = move |node: &Snapshot| {
             let albums = scope.albums().iter().map(|id| album_here(node, *id)).collect::<Result<_>>()?;
-            read(&Shelf { node, handle, albums, is_all, timelines: OnceCell::new(), merged: OnceCell::new() })
+            read(&Shelf(Photos::new(node, albums, scope.is_library)))
         };
         node.read_snapshot(off_loop).await?
     }
@@ -119,59 +104,29 @@ impl Meant {
 /// An entry, with the position of its album on a [`Shelf`].
 pub type Shelved = (usize, ImageView);
 
-/// The albums of a scope, at one moment.
-pub struct Shelf<'a> {
-    pub node: &'a Snapshot,
-    pub albums: Vec<&'a Album>,
-    handle: Handle,
-    is_all: bool,
-    timelines: OnceCell<Vec<Arc<Timeline>>>,
-    merged: OnceCell<Arc<Vec<DatedFile>>>,
+/// The photos of a scope at one moment, with what lists and replies need of them.
+pub struct Shelf<'a>(Photos<'a>);
+
+impl<'a> std::ops::Deref for Shelf<'a> {
+    type Target = Photos<'a>;
+
+    fn deref(&self) -> &Photos<'a> {
+        &self.0
+    }
 }
 
 impl<'a> Shelf<'a> {
     /// The album, unless all were asked for.
     pub fn single(&self) -> Option<&'a Album> {
-        self.albums.first().copied().filter(|_| !self.is_all)
+        self.albums.first().copied().filter(|_| !self.is_library)
     }
 
     pub fn name(&self) -> String {
         self.single().map_or(NAME, Album::name).to_owned()
     }
 
-    /// In the order of the albums.
-    pub fn timelines(&self) -> &[Arc<Timeline>] {
-        self.timelines
-            .get_or_init(|| self.albums.iter().map(|album| timeline::current(self.node, album)).collect())
-    }
-
-    /// The files that lie beneath no other in some album, the newest first.
-    pub fn tops(&self) -> &[DatedFile] {
-        match self.timelines() {
-            [timeline] => timeline.tops(),
-            all => {
-                self.merged.get_or_init(|| scope::merged_timeline(&self.handle, &self.albums, all)).as_slice()
-            }
-        }
-    }
-
-    /// The file that stands for this one among the tops.
-    pub fn top_of(&self, file: BlobHash) -> BlobHash {
-        let timelines = self.timelines();
-        let is_top_in =
-            |at: usize| !timelines[at].stacks().is_beneath(&file) && self.albums[at].has_file(&file);
-        let stacked = timelines.iter().map(|it| it.stacks()).filter(|stacks| stacks.entries_beneath() > 0);
-        let above = stacked.filter_map(|stacks| stacks.top_above(&file)).min();
-        above.filter(|_| !(0..timelines.len()).any(is_top_in)).unwrap_or(file)
-    }
-
     pub fn file_count(&self) -> usize {
         crdt::FileNumbers::of(&self.albums).count()
-    }
-
-    /// What the albums together say about a file.
-    pub fn photo(&self, file: BlobHash) -> Photo<'_> {
-        Photo::among(&self.albums, file)
     }
 
     /// The dates of the files whose date was corrected in some album. All other files have that of their entries.
@@ -201,7 +156,7 @@ impl<'a> Shelf<'a> {
     pub fn albums_with(&self, (own, view): &Shelved) -> Vec<HoldingAlbum> {
         let others =
             (0..self.albums.len()).filter(|at| at != own && self.albums[*at].has_file(&view.image.hash));
-        let all = [*own].into_iter().chain(others).filter(|_| self.is_all).map(|at| self.albums[at]);
+        let all = [*own].into_iter().chain(others).filter(|_| self.is_library).map(|at| self.albums[at]);
         all.map(|album| HoldingAlbum { name: album.name().to_owned(), id: album.id().into() }).collect()
     }
 
@@ -220,32 +175,40 @@ impl<'a> Shelf<'a> {
         order.into_iter().filter_map(next_entry).collect()
     }
 
-    /// Gives an entry of one album the turn, the date and the stars that its photo has among all.
+    /// Gives an entry of one album the details that its photo has among all.
     pub fn with_newest_facts(&self, at: usize, mut entry: ImageEntry) -> ImageEntry {
-        let may_differ = self.is_all && (entry.albums.len() != 1 || entry.stack.is_some());
-        if !may_differ {
+        let file = entry.hash.0;
+        let is_in_one_place = entry.albums.len() == 1 && entry.stack.is_none();
+        if !self.is_library || (is_in_one_place && self.stars_left_for(&file).is_none()) {
             return entry;
         }
-        let file = entry.hash.0;
-        let album = self.albums[at];
 
+        let album = self.albums[at];
         let mut top = file;
         if let Some(place) = &mut entry.stack {
             top = stacks::current(self.node, album).top_above(&file).unwrap_or(file);
             place.shows = self.shown_version(at, top);
         }
 
-        let ratings = self.photo(file).ratings();
+        let photo = self.photo(file);
+        entry.turn = self.photo(top).turn_of(album, &file);
+        entry.taken = photo.taken();
+        if let Some(caption) = photo.noted(Field::Caption) {
+            entry.caption = Some(Some(caption.to_owned()));
+        }
+        if let tags @ [_, ..] = &photo.tags()[..] {
+            entry.tags = Some(tags.iter().map(|tag| (*tag).to_owned()).collect());
+        }
+        // Only the entries that have comments have people too.
+        if entry.comments.is_some() {
+            entry.people = photo.people(self.node);
+        }
+
+        let ratings = self.ratings(file);
         let (count, sum) = (ratings.len() as u64, ratings.values().copied().map(f64::from).sum::<f64>());
         let mine = self.node.user().and_then(|me| ratings.get(&me).copied());
-        let rating = Rating { mean: (count > 0).then(|| sum / count as f64), count, mine };
-
-        ImageEntry {
-            turn: self.photo(top).turn_of(album, &file),
-            taken: self.photo(file).taken(),
-            rating,
-            ..entry
-        }
+        entry.rating = Rating { mean: (count > 0).then(|| sum / count as f64), count, mine };
+        entry
     }
 
     /// What `find` finds in each album. A member or a name need be known in only one of them.
@@ -254,7 +217,7 @@ impl<'a> Shelf<'a> {
         for (at, album) in self.albums.iter().enumerate() {
             match find(album) {
                 Ok(views) => found.extend(views.into_iter().map(|view| (at, view))),
-                Err(failure) if failure.code == Code::NotFound && self.is_all => unknown.push(failure),
+                Err(failure) if failure.code == Code::NotFound && self.is_library => unknown.push(failure),
                 Err(failure) => return Err(failure),
             }
         }

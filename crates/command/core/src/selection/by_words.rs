@@ -75,7 +75,7 @@ impl SelectFlags {
             doubts.push("a dash leaves a word out only if it stands directly before it".to_owned());
         }
         if !found.unread.is_empty() {
-            let images = human::count(found.unread.len() as u64, "matching image", "matching images");
+            let images = human::count(found.unread.len() as u64, "matching file", "matching files");
             doubts.push(format!("this computer does not know the camera and place of {images} yet"));
         }
         doubts

@@ -1,5 +1,6 @@
 //! Texts about images in lists: their rating, what is special about them, and which part of a list is shown.
 
+use node::photos::PhotoCount;
 use terminal::table::Cell;
 
 use crate::prelude::*;
@@ -35,7 +36,7 @@ pub fn rating_text(rating: &Rating) -> String {
 pub fn hold_note(image_count: u64) -> String {
     match image_count {
         0 => String::new(),
-        n => format!("{} on hold; \0/held tells why\n", human::count(n, "image", "images")),
+        n => format!("{} on hold; \0/held tells why\n", human::files(n)),
     }
 }
 
@@ -47,32 +48,40 @@ pub struct ListPart<'a> {
     pub offset: u64,
     /// How many images match the flags.
     pub total: u64,
-    /// How many images the album has.
+    /// How many files the album has.
     pub in_album: u64,
+    /// How many photos it has, if the list is one of photos.
+    pub photos: Option<PhotoCount>,
 }
 
 impl ListPart<'_> {
+    /// `12 photos`, or `15 files`.
+    pub fn whole(&self) -> String {
+        self.photos.map_or_else(|| human::files(self.in_album), |photos| photos.to_string())
+    }
+
     /// A note that says which part it is, if it is not the whole list; and the next step to suggest.
     pub fn note_and_next(&self) -> (String, Option<String>) {
         let Self { shown_count, offset, total, in_album, .. } = *self;
         let album = clean(self.album);
         if in_album == 0 {
-            return (format!("{album} has no images yet\n"), Some("\0/addImage PATH".to_owned()));
+            return (format!("{album} has no photos yet\n"), Some("\0/addImage PATH".to_owned()));
         }
         if total == 0 {
-            let note = format!("none of {} in {album} matches\n", human::count(in_album, "image", "images"));
+            let note = format!("none of {} in {album} matches\n", self.whole());
             let next = "\0/getImages shows all, \0/tags the tags, \0/places the places; --name has to match the whole name, as in --name '*set*'";
             return (note, Some(next.to_owned()));
         }
+        let rows = if self.photos.is_some() { "photos" } else { "files" };
         let next_offset = offset.saturating_add(shown_count);
         let first = human::group_digits(offset.saturating_add(1));
         let (last, all) = (human::group_digits(next_offset), human::group_digits(total));
         let note = if shown_count == 0 {
-            format!("nothing after --offset {offset}: there are {}\n", human::count(total, "image", "images"))
+            format!("nothing after --offset {offset}: the list ends at {all}\n")
         } else if next_offset < total {
-            format!("images {first} to {last} of {all}; --offset {next_offset} shows the next ones\n")
+            format!("{rows} {first} to {last} of {all}; --offset {next_offset} shows the next ones\n")
         } else if offset > 0 {
-            format!("images {first} to {last} of {all}\n")
+            format!("{rows} {first} to {last} of {all}\n")
         } else {
             String::new()
         };
@@ -128,10 +137,13 @@ pub fn remarks_with(image: &ImageEntry, without_original: impl FnOnce() -> Strin
 
 /// For a filtered version of another image: `sepia of sunset.jpg`.
 pub fn version_text(image: &ImageEntry) -> Option<String> {
-    let source_hash = image.version_of.as_ref()?;
+    image.version_of.as_ref()?;
     let source = match &image.source {
         Some(name) => shorten(name, IMAGE_NAME_COLUMNS),
-        None => format!("{} (not in the album)", human::short_id(source_hash)),
+        None => match &image.removed_source {
+            Some(name) => format!("{} (removed)", shorten(name, IMAGE_NAME_COLUMNS)),
+            None => "a photo that the album lacks".to_owned(),
+        },
     };
     let recipe = shorten(image.recipe.as_deref().unwrap_or("version"), 40);
     Some(format!("{recipe} of {source}{}", unverifiable_mark(image)))

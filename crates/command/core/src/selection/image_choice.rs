@@ -120,7 +120,7 @@ impl ImageChoice {
 /// `total` is how many images there were to choose from.
 fn at_least_one(selected: Vec<ImageView>, total: usize) -> Result<Vec<ImageView>> {
     if selected.is_empty() {
-        let message = format!("none of {} matches", human::count(total as u64, "image", "images"));
+        let message = format!("none of {} matches", human::files(total as u64));
         return Err(Failure::new(
             Code::NotFound,
             message,

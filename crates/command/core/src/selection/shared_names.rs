@@ -1,7 +1,7 @@
 //! Names that several images have, as when two cameras both write `IMG_0001.JPG`.
 //!
 //! To the album such a name means the first of these images, and which that is can change with any sync. So the node refuses it in a
-//! request that changes something, and lists the images.
+//! request that changes something or saves a file, and lists the images.
 
 use std::cell::LazyCell;
 
@@ -29,7 +29,9 @@ impl SharedNames {
     pub fn before(request: &mut Request) -> Option<SharedNames> {
         let changes = request.changes();
         let album = request.album.clone();
-        let typed = request.typed_names().filter(|typed| changes || typed.are_for_deletion)?;
+        let typed = request
+            .typed_names()
+            .filter(|typed| changes || typed.are_for_deletion || typed.must_be_unique)?;
         let names: Vec<String> = typed.names.iter().map(|name| name.nfc().collect()).collect();
 
         let TypedNames { among, are_for_deletion, .. } = typed;
@@ -77,7 +79,7 @@ fn ambiguous(node: &Snapshot, album: &Album, name: &str, images: &[ImageView]) -
         texts.push(format!("and {} more", images.len() - LISTED_MAX));
     }
 
-    let message = format!("{} images are named {name:?}, so nothing was done", images.len());
+    let message = format!("{} files are named {name:?}, so nothing was done", images.len());
     Failure::new(Code::Ambiguous, message, format!("give one of: {}", texts.join(", ")))
 }
 

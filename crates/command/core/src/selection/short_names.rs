@@ -31,6 +31,8 @@ pub struct TypedNames<'a> {
     pub(super) among: Among,
     /// If so, they are never completed.
     pub(super) are_for_deletion: bool,
+    /// Whether a name that several images have is refused, although the command changes no album.
+    pub(super) must_be_unique: bool,
     /// For `NAME TEXT…`: the first words of the whole line. The names after the first may then also be the beginning of the text.
     words_with_text: Option<Vec<String>>,
 }
@@ -38,7 +40,13 @@ pub struct TypedNames<'a> {
 impl<'a> TypedNames<'a> {
     pub fn new(names: impl IntoIterator<Item = &'a mut String>) -> Self {
         let names = names.into_iter().collect();
-        Self { names, among: Among::Album, are_for_deletion: false, words_with_text: None }
+        Self {
+            names,
+            among: Among::Album,
+            are_for_deletion: false,
+            must_be_unique: false,
+            words_with_text: None,
+        }
     }
 
     /// Of `NAME TEXT…` only the first word is sure to be a name, and a single word is the text. If the last word was quoted, the
@@ -61,6 +69,10 @@ impl<'a> TypedNames<'a> {
 
     pub fn for_deletion(self) -> Self {
         Self { are_for_deletion: true, ..self }
+    }
+
+    pub fn unique(self) -> Self {
+        Self { must_be_unique: true, ..self }
     }
 }
 
@@ -91,7 +103,8 @@ impl NameField for Vec<String> {
 /// Errors: `ambiguous` if a name fits several images; `not_found` if a word may be only a part of a name.
 pub async fn complete_names(request: &mut Request, node: &Handle) -> Result<()> {
     let label = request.album.clone();
-    let Some(TypedNames { names, among, are_for_deletion, words_with_text }) = request.typed_names() else {
+    let Some(TypedNames { names, among, are_for_deletion, words_with_text, .. }) = request.typed_names()
+    else {
         return Ok(());
     };
     if names.is_empty() || (are_for_deletion && !names.iter().any(|name| name.contains('~'))) {

@@ -2,7 +2,6 @@
 //! it stands for all. Stars and words belong to the file, so none are out of sight.
 
 use crdt::fact::Image;
-use crdt::note::Field;
 use crdt::{FactId, ImageView};
 
 use crate::prelude::*;
@@ -54,17 +53,6 @@ pub fn glances_once(album: &Album) -> impl Iterator<Item = crdt::Glance<'_>> {
 pub fn photo_of_edit(album: &Album, image: &Image) -> Option<BlobHash> {
     let photo = image.version.as_ref()?.source;
     album.was_made_to_show(&photo, image).then_some(photo)
-}
-
-/// How many images people see, if that is less than the number of entries. An edit is a part of its photo.
-pub fn count_if_fewer(album: &Album) -> Option<u64> {
-    let versions = album.has_notes_in(Field::Top).then(|| album.versions_from(BlobHash([0; 32])));
-    let is_edit = |image: &Image| photo_of_edit(album, image).is_some_and(|photo| album.has_file(&photo));
-    let edits = versions.into_iter().flatten().map(|(_, image, _)| image).filter(is_edit);
-    let edits: BTreeSet<(BlobHash, String)> = edits.map(|image| (image.hash, image.name)).collect();
-
-    let hidden = LaterTwins::of(album).count() + edits.len();
-    (hidden > 0).then(|| album.image_count().saturating_sub(hidden) as u64)
 }
 
 /// Of twins among these entries, keeps the one that comes first.

@@ -38,6 +38,7 @@ pub static FEATURE: FeatureEntry = FeatureEntry {
         Entry::request::<albums::delete_album::DeleteAlbum>(),
         Entry::command::<images::get_images::GetImages>(Group::Images),
         Entry::command::<images::get_metadata::GetMetadata>(Group::Images),
+        Entry::request::<images::forget_stars::ForgetStars>(),
         Entry::typed::<images::add_image::Arguments>("add-image", Group::Images),
         Entry::request::<images::add_image::AddClassic>(),
         Entry::request::<images::add_image::AddClassics>(),

@@ -268,7 +268,7 @@ impl Merged {
     }
 
     pub(super) fn page(&self, report: &RestoreReport) -> Page {
-        let files = human::count(report.files, "file", "files");
+        let files = human::files(report.files);
         if report.stopped {
             let notes = "run it again to finish\n".to_owned();
             return Page { out: format!("stopped after copying {files}\n"), notes, next: None };
@@ -287,7 +287,7 @@ impl Merged {
             notes += &format!("left out, because you have quit them or were removed: {names}\n");
         }
         if self.other_files > 0 {
-            let files = human::count(self.other_files, "file", "files");
+            let files = human::files(self.other_files);
             notes +=
                 &format!("keep this backup: it has {files} outside albums, set aside or sent by a phone\n");
         }
@@ -305,7 +305,7 @@ impl Merged {
         let mut notes = String::new();
 
         if self.added_again + self.trashed_again > 0 {
-            let (added, trashed) = (human::count(self.added_again, "photo", "photos"), self.trashed_again);
+            let (added, trashed) = (human::files(self.added_again), self.trashed_again);
             notes += &format!(
                 "the last edits of a revoked computer were repeated: {added} added, {trashed} moved to the trash\n"
             );

@@ -91,8 +91,7 @@ impl Reading {
         let bad_count =
             other_blobs.iter().filter(|hash| self.is_whole.get(*hash) == Some(&false)).count() as u64;
         if bad_count > 0 {
-            damaged
-                .insert(format!("{} of the previews or the trash", human::count(bad_count, "file", "files")));
+            damaged.insert(format!("{} of the previews or the trash", human::files(bad_count)));
         }
         self.found.damaged.extend(damaged.into_iter().map(|name| format!("{prefix}{name}")));
         Ok(())
@@ -134,7 +133,7 @@ impl Reading {
         if has_lost_history {
             result.fault = Some("a part of the album's history".to_owned());
         } else if !lost_names.is_empty() {
-            let count = human::count(lost_names.len() as u64, "photo", "photos");
+            let count = human::files(lost_names.len() as u64);
             result.fault = Some(format!("{count}: {}", human::list_names(&lost_names, LOST_NAMED)));
         }
         result

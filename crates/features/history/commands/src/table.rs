@@ -25,6 +25,5 @@ pub static FEATURE: FeatureEntry = FeatureEntry {
         Entry::request::<purge::purges::CallBack>(),
         Entry::request::<history::seen::Seen>(),
         Entry::request::<history::missed_news::ReadMissedNews>(),
-        Entry::request::<history::last_change::LastChange>(),
     ],
 };

@@ -446,7 +446,7 @@ impl ChangedLink {
     fn differences(&self) -> String {
         let mut gains = Vec::new();
         if self.gained > 0 {
-            gains.push(human::count(self.gained, "more image", "more images"));
+            gains.push(human::count(self.gained, "more photo", "more photos"));
         }
         gains.extend(self.widened.iter().map(|widening| {
             match widening {
@@ -467,7 +467,7 @@ impl ChangedLink {
             lines += &format!("visitors {verb} more: {}\n", gains.join("; "));
         }
 
-        let lost = human::count(self.lost, "image", "images");
+        let lost = human::count(self.lost, "photo", "photos");
         let is_behind = matches!(self.link.status.state, LinkState::Failed | LinkState::Sending);
         match self.lost {
             0 => {}

@@ -374,7 +374,7 @@ impl PublishedLink {
             LinkState::Failed => "out of date".to_owned(),
             LinkState::Ending => "ended, but not deleted yet".to_owned(),
         };
-        let mut terms = vec![state, human::count(images, "image", "images"), human::bytes(bytes)];
+        let mut terms = vec![state, human::count(images, "photo", "photos"), human::bytes(bytes)];
         let chosen = self.chosen.map(|count| human::count(count, "chosen photo", "chosen photos"));
         terms.extend(chosen.map(|chosen| format!("only {chosen}")));
         let flags = self.selection.as_deref().map(flags_text);

@@ -228,7 +228,7 @@ impl Update<'_> {
         let jobs_left = pool.jobs_left();
         let total = pool.done + jobs_left;
         let is_stopped =
-            report_progress(self.progress_sender, "publishing", pool.done, total, "images").is_break();
+            report_progress(self.progress_sender, "publishing", pool.done, total, "files").is_break();
 
         Ok(UploadEvent::Worked { jobs_left, failure, is_stopped })
     }

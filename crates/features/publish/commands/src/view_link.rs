@@ -146,7 +146,7 @@ impl Show for VisitorView {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let count = human::count(self.photos.len() as u64, "image", "images");
+        let count = human::count(self.photos.len() as u64, "photo", "photos");
         let originals = if self.originals { "with their originals" } else { "without their originals" };
         let mut notes =
             format!("visitors get {count} of {}, {originals}\n", shorten(&self.album, IMAGE_NAME_COLUMNS));

@@ -20,8 +20,8 @@ use commands_core::entrances::shared_album::shared_album;
 use commands_core::outsiders::left_out::{LeftOut, has_large_picture, undecoded_kind};
 use commands_core::outsiders::{Grant, OutgoingPhoto, Outside, Withheld};
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::library_with;
 use commands_core::selection::select::SelectFlags;
+use node::photos::library_with;
 
 /// An entry is large.
 const ENTRIES_AT_ONCE: usize = 500;

@@ -343,7 +343,7 @@ impl QuitQuestion {
 
 /// `3 images (a.jpg, b.jpg and c.jpg)`
 fn images_text(names: &[String]) -> String {
-    format!("{} ({})", human::count(names.len() as u64, "image", "images"), human::list_names(names, 5))
+    format!("{} ({})", human::files(names.len() as u64), human::list_names(names, 5))
 }
 
 fn only_in_vaults_note(names: &[String]) -> String {

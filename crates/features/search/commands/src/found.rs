@@ -98,7 +98,7 @@ impl FoundImages {
             None if images < of => Some(format!(
                 "{} of {} indexed so far; \0/index does the rest, or says why not",
                 human::group_digits(images),
-                human::count(of, "image", "images")
+                human::files(of)
             )),
             None => None,
         }
@@ -108,14 +108,15 @@ impl FoundImages {
 impl Show for FoundImages {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let Images { album, images, total, offset, in_album, stacked, .. } = &self.list;
-        let (total, offset, in_album) = (*total, *offset, stacked.unwrap_or(*in_album));
+        let (total, offset, in_album) = (*total, *offset, *in_album);
         let shown_count = images.len() as u64;
-        let (mut notes, mut next) = ListPart { album, shown_count, offset, total, in_album }.note_and_next();
+        let part = ListPart { album, shown_count, offset, total, in_album, photos: *stacked };
+        let (mut notes, mut next) = part.note_and_next();
         if in_album == 0 {
             return Page { notes, next, ..Page::default() };
         }
         if total == 0 && self.weaker > 0 {
-            let among = human::count(in_album, "image", "images");
+            let among = part.whole();
             notes = format!("no good match among {among} in {}\n", clean(album));
         }
         let Explanation { read, unmatched } = &self.explanation;

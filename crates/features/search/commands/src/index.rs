@@ -285,7 +285,7 @@ impl IndexedAlbum {
     /// `trip: 97 of 100 images are indexed; 1 cannot be read; 2 have no preview here`.
     fn line(&self, is_stopped: bool) -> String {
         let IndexedAlbum { album, indexed, failed, of } = self;
-        let (all, done) = (human::count(*of, "image", "images"), human::group_digits(*indexed));
+        let (all, done) = (human::files(*of), human::group_digits(*indexed));
         let mut line = format!("{}: {done} of {all} indexed", shorten(album, 64));
         if *failed > 0 {
             line += &format!("; {} cannot be read", human::group_digits(*failed));

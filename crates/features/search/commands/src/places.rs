@@ -97,7 +97,7 @@ impl Show for PlaceList {
                 right(human::group_digits(it.images)),
             ]
         };
-        let mut rows = vec![heads(paint, [left("town"), left("country"), right("images")])];
+        let mut rows = vec![heads(paint, [left("town"), left("country"), right("files")])];
         rows.extend(self.places.iter().map(row));
         let next = format!(
             "\0/getImages --place {}{}",

@@ -21,9 +21,11 @@ use crate::index::LensFacts;
 use crate::places::NumberOf;
 use crate::{kinds, places};
 use node::photos::Kept;
-use node::photos::photo::{MergedRatings, Photo};
+use node::photos::Photos;
+use node::photos::photo::Photo;
 use node::photos::pool::Pool;
 use node::photos::scope::{Marks, Scope, files_of, marks};
+use node::photos::stars::MergedRatings;
 use node::run::{Handle, Snapshot, clock_ms, rfc3339};
 use node::stacks;
 use node::stacks::Reach;
@@ -90,10 +92,15 @@ pub fn parse(text: &str) -> Result<Query, Failure> {
 
 /// Searches a scope, with the camera facts that the index has now. A file has the words of all its albums.
 pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> Result<Found, Failure> {
+    let scope: Scope = scope.into();
+    let is_library = scope.is_library;
+
     let search = move |node: &Snapshot, albums: &[&Album]| {
         let finding = &node.handle.feature::<Finding>();
-        let asks_for_stars = query.qualities().iter().any(|quality| matches!(quality, Quality::Stars(_)));
-        let merged = (asks_for_stars && albums.len() > 1).then(|| MergedRatings::of(albums));
+        let asks_for_stars =
+            query.qualities().iter().any(|quality| matches!(quality, Quality::Stars(..) | Quality::Rated(_)));
+        let merged = (asks_for_stars && is_library)
+            .then(|| MergedRatings::of(&Photos::new(node, albums.to_vec(), true)));
         let pools: Vec<Pool<'_>> =
             albums.iter().map(|album| Pool::of_album(node, album).with_ratings(merged.as_ref())).collect();
         let members = members_of(&pools);
@@ -114,7 +121,7 @@ pub async fn search(handle: &Handle, scope: impl Into<Scope>, query: Query) -> R
         }
         searched.search(catalog, members, query, &files)
     };
-    scope.into().read(handle, search).await
+    scope.read(handle, search).await
 }
 
 /// Searches a pool of removed entries. They are few and seldom searched, so their words are not kept. This blocks.
@@ -194,9 +201,16 @@ fn files_with(quality: Quality, pool: &Pool<'_>, members: &Members) -> Vec<BlobH
             };
             pool.rated_files(&counts).into_iter().collect()
         }
-        Quality::Stars(stars) => {
-            pool.files().into_iter().filter(|file| pool.has_stars(file, stars.into())).collect()
+        Quality::Stars(stars, rater) => {
+            let has_stars_of = |user: UserId, file: &BlobHash| pool.stars_of(user, file) >= Some(stars);
+            let has_stars = |file: &BlobHash| match rater {
+                Rater::Anybody => pool.has_stars(file, stars.into()),
+                Rater::Me => pool.node.user().is_some_and(|me| has_stars_of(me, file)),
+                Rater::Member(position) => has_stars_of(members[position].0, file),
+            };
+            pool.files().into_iter().filter(has_stars).collect()
         }
+        Quality::Captioned => pool.captioned_files().into_iter().collect(),
     }
 }
 

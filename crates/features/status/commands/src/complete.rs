@@ -67,10 +67,15 @@ impl Names {
                 let hidden = LaterTwins::of(album()?);
                 album()?.images().filter(|image| !hidden.has(&image.id)).map(|image| image.name).collect()
             }
-            NameKind::Gone => album()?.gone().into_iter().map(|image| image.name).collect(),
+            NameKind::Gone => {
+                node::photos::trash::entries(node, album()?).into_iter().map(|image| image.name).collect()
+            }
             NameKind::Album => known_albums(node).into_iter().map(|album| album.name).collect(),
             NameKind::Tag => {
-                albums_commands::notes::tags::count_tags(album()?).into_iter().map(|it| it.tag).collect()
+                albums_commands::notes::tags::count_tags(&node::photos::Photos::of_album(node, album()?))
+                    .into_iter()
+                    .map(|it| it.tag)
+                    .collect()
             }
             NameKind::Person => commands_core::selection::person::all_names(album()?),
             NameKind::Member => album()?.members().map(|member| node.name_of(&member.user)).collect(),

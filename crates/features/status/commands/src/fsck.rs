@@ -159,7 +159,7 @@ impl Show for CheckedHome {
 }
 
 fn home_lines(report: &HomeReport, rescue: &Rescue, missing: &[MissingOriginal]) -> String {
-    let images = human::count(report.images, "image", "images");
+    let images = human::files(report.images);
     let bytes = human::bytes(report.image_bytes);
     let edits = human::count(report.ops + report.bad_ops, "edit", "edits");
     let settings = human::count(report.settings + report.bad_settings.len() as u64, "setting", "settings");

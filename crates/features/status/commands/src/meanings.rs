@@ -91,7 +91,9 @@ fn find_meanings(node: &Snapshot, label: Option<&str>, texts: &BTreeSet<String>)
 
     let members = album.members().filter(|member| member.role > Role::None);
     let member_names = members.map(|member| node.name_of(&member.user));
-    let tags = albums_commands::notes::tags::count_tags(album).into_iter().map(|count| count.tag);
+    let tags = albums_commands::notes::tags::count_tags(&node::photos::Photos::of_album(node, album))
+        .into_iter()
+        .map(|count| count.tag);
     let people = commands_core::selection::person::all_names(album).into_iter();
 
     meanings.extend(find_images(node, album, texts));

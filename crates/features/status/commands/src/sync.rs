@@ -135,7 +135,7 @@ pub struct MemberBehind {
 impl MemberBehind {
     /// `bob has 3 of 40 images, 12.5 MB to go`
     fn line(&self) -> String {
-        let (images, of) = (human::group_digits(self.images), human::count(self.of, "image", "images"));
+        let (images, of) = (human::group_digits(self.images), human::files(self.of));
         format!("{} has {images} of {of}, {} to go", clean(&self.user), human::bytes(self.missing_bytes))
     }
 }
@@ -353,8 +353,7 @@ impl Sync {
 /// The line `downloading 3 of 40 images, 9.1 MB of 120 MB …`, unless nothing is `left`. `most` is the most that was left so far.
 fn progress_of(doing: &str, left: Amount, most: &mut Amount) -> Option<Progress> {
     *most = Amount { images: most.images.max(left.images), bytes: most.bytes.max(left.bytes) };
-    let doing =
-        format!("{doing} {} of {},", most.images - left.images, human::count(most.images, "image", "images"));
+    let doing = format!("{doing} {} of {},", most.images - left.images, human::files(most.images));
     (left.bytes > 0).then(|| Progress::new(doing, most.bytes - left.bytes, most.bytes, "bytes"))
 }
 
@@ -595,7 +594,7 @@ impl Show for SyncReport {
         let images = match self.pending_images {
             0 if self.synced && !self.compared.is_empty() => ", all images downloaded".to_owned(),
             0 => String::new(),
-            n => format!("; {} to download", human::count(n, "image", "images")),
+            n => format!("; {} to download", human::files(n)),
         };
         let behind: String = self.behind.iter().map(|member| format!("  {}\n", member.line())).collect();
         let is_done_alone = self.synced && self.compared.is_empty() && self.awaited.is_empty();
@@ -606,7 +605,7 @@ impl Show for SyncReport {
             }
             Some(unsent) => format!("{}\n", to_send_text(&unsent, self.still_lacking())),
             None if self.only_on_this_computer > 0 => {
-                let images = human::count(self.only_on_this_computer, "image", "images");
+                let images = human::files(self.only_on_this_computer);
                 format!("no other computer has {images} of yours, only other homes on this one\n")
             }
             None => String::new(),

@@ -96,7 +96,7 @@ impl Show for UnsentImages {
             "files leave only while calotype runs here: calotype up, or calotype sync --timeout 1h\n"
         };
         let line = |UnsentInAlbum { album, images }: &UnsentInAlbum| {
-            let images = human::count(*images, "image", "images");
+            let images = human::files(*images);
             format!("{}: nobody else is known to have {images} of yours yet\n", clean(album))
         };
 

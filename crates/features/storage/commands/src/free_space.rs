@@ -278,7 +278,7 @@ impl Show for FreedSpace {
             notes += &format!("pinned, so not freed: {}\n", human::list_names(&self.pinned, 10));
         }
         if self.needed > 0 {
-            let images = human::count(self.needed, "image", "images");
+            let images = human::files(self.needed);
             notes += &format!("needed as a preview or for another album's trash, so not freed: {images}\n");
         }
         notes.extend(self.warning());

@@ -294,7 +294,8 @@ impl Show for HolderList {
         let Self { offset, total, in_album, .. } = *self;
         let shown_count = self.images.len() as u64;
         let (notes, next) =
-            ListPart { album: &self.album, shown_count, offset, total, in_album }.note_and_next();
+            ListPart { album: &self.album, shown_count, offset, total, in_album, photos: None }
+                .note_and_next();
         let head = (!self.images.is_empty() && columns.is_some())
             .then(|| heads(paint, [left("name"), left("copies"), left("where")]));
         let rows: Vec<_> = head.into_iter().chain(self.images.iter().enumerate().map(row)).collect();

@@ -253,7 +253,7 @@ pub async fn secure_last_copies(
     }
 
     if is_first && list.within_reach > 0 {
-        let count = human::count(list.within_reach, "image", "images");
+        let count = human::files(list.within_reach);
         let prompt = format!("Fetch and pin {count} ({}) first?", human::bytes(list.bytes));
         let otherwise = Otherwise::Send(request_with(LastCopiesConsent::DoNotFetch));
         let question = Question::about(list, &prompt, request_with(LastCopiesConsent::Fetch), otherwise);
@@ -296,8 +296,7 @@ async fn pin_and_download(
 }
 
 fn only_at(holder: &str, names: &[String]) -> String {
-    let (holder, count) =
-        (shorten(holder, DEVICE_NAME_COLUMNS), human::count(names.len() as u64, "image", "images"));
+    let (holder, count) = (shorten(holder, DEVICE_NAME_COLUMNS), human::files(names.len() as u64));
     format!("no copy of {count} is known except at {holder}: {}\n", human::list_names(names, NAMES_SHOWN))
 }
 
@@ -323,7 +322,7 @@ impl Show for LastCopyList {
         let away = self.last_copies.len().saturating_sub(self.in_trash.len()) as u64;
         let away = away.saturating_sub(self.within_reach);
         if away > 0 {
-            let count = human::count(away, "image", "images");
+            let count = human::files(away);
             out.push_str(&format!("{count} can be fetched only while that computer is online\n"));
         }
         out.into()

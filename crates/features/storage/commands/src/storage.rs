@@ -3,6 +3,7 @@
 //! Effects of `storage`: moves a file, ends a file.
 
 use clap::ValueEnum;
+use commands_core::arguments::offered_line::flag_with_value;
 use commands_core::arguments::sizes::{LIMIT_MIN, parse_limit};
 use node::keep;
 
@@ -390,7 +391,7 @@ impl Show for StorageUse {
             let (shown, others) = album.members.split_at(album.members.len().min(MEMBERS_SHOWN));
             for member in shown {
                 let name = format!("  {}", shorten(&member.user, USER_NAME_COLUMNS));
-                rows.push(row(name, member.bytes, human::count(member.images, "image", "images")));
+                rows.push(row(name, member.bytes, human::files(member.images)));
             }
             if !others.is_empty() {
                 let bytes = others.iter().fold(0, |sum: u64, member| sum.saturating_add(member.bytes));
@@ -400,7 +401,7 @@ impl Show for StorageUse {
                 rows.push(row(
                     "  trash".to_owned(),
                     album.trash_bytes,
-                    "\0/emptyTrash deletes it".to_owned(),
+                    format!("\0/emptyTrash {} deletes it", clean(&flag_with_value("album", &album.album))),
                 ));
             }
         }

@@ -8,6 +8,7 @@ use crdt::succession::Unfit;
 use messages::ELSEWHERE;
 use messages::Progress;
 use node::albums::{Gap, Inventory};
+use node::photos::{PhotoCount, Photos};
 use node::space::{IfUnreadable, Space};
 use node::succession;
 use tokio::time::{Instant, sleep};
@@ -67,6 +68,7 @@ pub struct ContinuedAlbum {
     pub created: bool,
     pub handed_over: bool,
     pub images: u64,
+    pub photos: PhotoCount,
     /// How many of them this command has brought.
     pub carried: u64,
     /// Members of the old album who are none of the successor.
@@ -421,6 +423,7 @@ fn report(node: &Node, old: AlbumId, new: AlbumId) -> Result<ContinuedAlbum> {
         former_owner: owner_of(old),
         handed_over: old.heir() == successor.owner(),
         images: (successor.image_count() - LaterTwins::of(successor).count()) as u64,
+        photos: Photos::of_album(node, successor).count(),
         left_out,
         vaults,
         removed: names_of(node, &removed),
@@ -445,11 +448,11 @@ impl ContinuedAlbum {
     fn lines(&self) -> String {
         let (album, former) = (clean(&self.album), clean(&self.former_owner));
         let mut lines = if self.created {
-            format!("you own {album} now, after {former}: {}\n", human::count(self.images, "image", "images"))
+            format!("you own {album} now, after {former}: {}\n", self.photos)
         } else {
             format!(
                 "{album}: brought {} from the old album\n",
-                human::count(self.carried, "more image", "more images")
+                human::count(self.carried, "more file", "more files")
             )
         };
 

@@ -28,7 +28,7 @@ pub(super) async fn repeat(node: &Handle, archive: AlbumId, followed: AlbumId) -
     Box::pin(search_index::faces::tidy(node)).await;
     Box::pin(node::purge::sweep(node)).await;
 
-    let photos = human::count(count, "photo", "photos");
+    let photos = human::files(count);
 
     let text = format!("your purge of {photos} in the old album was repeated in {album}; \0/purges lists it");
     warn(node, album, text).await

@@ -80,7 +80,7 @@ impl RehearsedCopy {
             "read the history of {} and {} of {}",
             human::count(self.albums, "album", "albums"),
             human::group_digits(self.photos_read),
-            human::count(self.photos, "photo", "photos")
+            human::files(self.photos)
         );
 
         if !self.faults.is_empty() {
@@ -89,7 +89,7 @@ impl RehearsedCopy {
         if self.photos_not_stored > 0 {
             text += &format!(
                 "; {} not stored there",
-                human::count(self.photos_not_stored, "photo was", "photos were")
+                human::count(self.photos_not_stored, "file was", "files were")
             );
         } else if self.lacks_new_changes && self.faults.is_empty() {
             text += "; the newest changes were not stored there";

@@ -157,7 +157,7 @@ impl Vault {
             return Ok(());
         }
 
-        let count = human::count(unread as u64, "file", "files");
+        let count = human::files(unread as u64);
         let (why, hint) = if closed_count > 0 {
             let hint = "type \0/addVault with its place again, which asks for your password and reads them with your main key";
             ("not written for this computer", hint.to_owned())
@@ -266,7 +266,7 @@ impl Vault {
         let (what, hint) = match count_absent.await? {
             (0, 0) => return self.require_whole_here(all_files).await,
             (0, on_hold) => (
-                format!("{} on hold", human::count(on_hold, "photo", "photos")),
+                format!("{} on hold", human::files(on_hold)),
                 "\0/held lists them, and \0/held accept and \0/sync bring them here",
             ),
             (originals, _) => (

@@ -26,7 +26,7 @@ pub use self::pieces::steps_as_typed;
 use self::pieces::{Kind, Piece, Setting, pieces_of};
 use self::roles::{CONCEALING_FILTERS, OWN_KINDS, changes_nothing};
 pub use self::roles::{
-    Role, filter_of, has_cut, has_filter, has_hide, is_placed, rotates, steps_of, summary,
+    Role, filter_of, has_cut, has_filter, has_hide, is_only_look, is_placed, rotates, steps_of, summary,
 };
 use crate::filter::hide::Hide;
 use crate::vocabulary::STYLE_SIDE;

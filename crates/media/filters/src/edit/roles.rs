@@ -69,6 +69,11 @@ pub fn has_hide(recipe: &str) -> bool {
     has_filter(recipe, "hide")
 }
 
+/// Whether a stored recipe gives a photo a look, and does nothing else.
+pub fn is_only_look(recipe: &str) -> bool {
+    !recipe.is_empty() && steps_of(recipe).all(|step| Role::of(step).kind == "look")
+}
+
 /// Whether a stored recipe has the filter or the look of this name. So `sepia` finds `look:sepia,50` too.
 pub fn has_filter(recipe: &str, name: &str) -> bool {
     steps_of(recipe)

@@ -91,7 +91,7 @@ pub fn is_hidden(node: &Snapshot, id: &AlbumId) -> bool {
 }
 
 /// The albums that were quit, of which no other member knows that yet.
-pub fn unheard_quits(node: &Node) -> impl Iterator<Item = &Album> {
+pub fn unheard_quits(node: &Snapshot) -> impl Iterator<Item = &Album> {
     node.engine.albums().filter(|album| matches!(step_of(node, &album.id()), Some(Step::Begun | Step::Said)))
 }
 

@@ -128,7 +128,9 @@ struct Batch<'a, 'album> {
 
 /// Tells with each piece of news where a program can go on if it stops there. Only the last one lets it skip the batch, and only if
 /// nothing was left out.
-fn notices_of(batch: &Batch<'_, '_>, all_news: Vec<News>) -> Vec<Notice> {
+fn notices_of(batch: &Batch<'_, '_>, mut all_news: Vec<News>) -> Vec<Notice> {
+    mark_files_beneath(batch, &mut all_news);
+
     let (before, after) = batch.album.arrivals_around(batch.changes).unzip();
     let is_complete = !all_news.iter().any(|news| matches!(news, News::MoreChanges { .. }));
 
@@ -141,6 +143,25 @@ fn notices_of(batch: &Batch<'_, '_>, all_news: Vec<News>) -> Vec<Notice> {
         last.since = after.map(|op| op.hex());
     }
     notices
+}
+
+/// Says which of the files that have come or gone together are no photos by themselves.
+fn mark_files_beneath(batch: &Batch<'_, '_>, all_news: &mut [News]) {
+    let is_image = |news: &News| matches!(news, News::ImageAdded { .. } | News::ImageRemoved { .. });
+    if !all_news.iter().any(is_image) {
+        return;
+    }
+
+    let changed = batch.changes.iter().filter_map(|change| match change {
+        Change::Live { id } | Change::Dead { id } => Some(*id),
+        _ => None,
+    });
+    let (_, tops) = crate::photos::PhotoCount::of_entries(batch.album, &changed.collect::<Vec<_>>());
+    for news in all_news {
+        if let News::ImageAdded { hash, beneath, .. } | News::ImageRemoved { hash, beneath, .. } = news {
+            *beneath = crdt::id::BlobHash::from_hex(hash).is_some_and(|file| !tops.contains(&file));
+        }
+    }
 }
 
 /// The first `allowance` changes are told one by one, and the others are counted.
@@ -216,6 +237,7 @@ fn is_news(album: &Album, change: &Change) -> bool {
 fn news_of_fact(node: &Snapshot, album: &Album, id: &FactId) -> Option<News> {
     let by = node.name_of(&album.user_of_actor(&id.actor)?);
     match album.read_fact(id)? {
+        Fact::Note(note) if crdt::note::CopyLine::of(&note).is_some() => None,
         Fact::Image(image) => {
             let view = album.image(id)?;
             let guest = album.guest_behind(&image.hash, image.at, view.user);
@@ -225,6 +247,7 @@ fn news_of_fact(node: &Snapshot, album: &Album, id: &FactId) -> Option<News> {
                 author: guest.map_or(by, crdt::note::Guest::signature),
                 version_of: image.version.as_ref().map(|version| version.source.hex()),
                 recipe: image.version.as_ref().map(|version| version.recipe.clone()),
+                beneath: false,
             })
         }
         Fact::Rating { image, stars, .. } => news_of_rating(node, album, image, by, Some(stars)),
@@ -280,7 +303,13 @@ fn news_of_removed_fact(
     }
 
     let author = node.name_of(&album.added_by(id)?);
-    Some(News::ImageRemoved { name: image_names.name(id)?, hash: image.hash.hex(), author, by })
+    Some(News::ImageRemoved {
+        name: image_names.name(id)?,
+        hash: image.hash.hex(),
+        author,
+        by,
+        beneath: false,
+    })
 }
 
 /// `alice, carol`

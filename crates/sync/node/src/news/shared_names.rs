@@ -27,7 +27,7 @@ pub fn changed_names_text(node: &Snapshot, album: &Album, changed: &BTreeSet<Fac
     };
 
     if renamed.len() > 1 {
-        let others = human::count(renamed.len() as u64 - 1, "more image", "more images");
+        let others = human::count(renamed.len() as u64 - 1, "more file", "more files");
         text += &format!("; the shown name has also changed for {others} of yours");
     }
     Some(text)

@@ -1,12 +1,14 @@
-//! What is known about a photo itself, from all albums that have it: its turn, its date, its place and its stars.
+//! The details of one photo, from all albums that have it. [`super::details`] has the rule for each.
 //!
-//! Each album has its own notes about a file, and a member may correct a photo in an album that the user's other albums know
-//! nothing of. So the album in which a turn, a date or a place was corrected last speaks for it. A value that a copy has carried over is
-//! no new correction: its note keeps the time of the correction that it stems from.
-//!
-//! Words about a photo are not asked here: a caption, a comment or a person is meant for the members of one album.
+//! The histories of two albums are separate, so neither can tell whether a change in one came after a change in the other. The times
+//! of their notes say it instead. A new note gets a time after that of every note which it replaces, in any album on this computer
+//! ([`Photo::time_for_change`]). So a change wins over all that it has seen, whatever the clocks say. A value that a copy has carried
+//! over is no new change, and keeps its time.
 
-use std::collections::{BTreeMap, HashMap};
+use super::details::Reading;
+use crate::run::Snapshot;
+use crate::stacks::PhotoPeople;
+use std::collections::BTreeMap;
 
 use crdt::Album;
 use crdt::id::{BlobHash, UserId};
@@ -66,12 +68,12 @@ impl<'a> Photo<'a> {
 
     /// Its date, unless that is the one with which it was added.
     pub fn corrected_date(self) -> Option<&'a str> {
-        self.noted_last_in(Field::Taken)?.noted(&self.file, Field::Taken)
+        self.noted(Field::Taken)
     }
 
-    /// When its turn or its date was corrected last. `None` if no album knows that.
+    /// When the value that counts was written. `None` if no album knows that.
     pub fn corrected_at(self, field: Field) -> Option<u64> {
-        self.holders().filter_map(|album| self.corrected_in(album, field)).max()
+        self.corrected_in(self.noted_last_in(field)?, field)
     }
 
     /// By how many degrees it is shown turned, clockwise.
@@ -84,22 +86,58 @@ impl<'a> Photo<'a> {
         turn_with_photo(album, file, &self.file, self.turn())
     }
 
-    /// Whether the user has given it a heart in any album.
-    pub fn has_heart_of(self, user: Option<UserId>) -> bool {
-        let is_heart = |(rater, stars)| Some(rater) == user && stars == HEART_STARS;
-        self.holders().any(|album| album.ratings(&self.file).any(is_heart))
+    /// The value of a field that has only one, such as the caption.
+    pub fn noted(self, field: Field) -> Option<&'a str> {
+        self.noted_last_in(field)?.noted(&self.file, field)
     }
 
-    /// A note that clears the field counts like any other. The Lamport times of two albums cannot be compared, so age goes by the
-    /// clocks of the notes' authors.
+    /// The place that a member or a sidecar has stated.
+    pub fn place(self) -> Option<(f64, f64)> {
+        self.album_of_place()?.place(&self.file)
+    }
+
+    /// Sorted. Spellings that differ only in letter case count once.
+    pub fn tags(self) -> Vec<&'a str> {
+        let mut tags: Vec<&str> = Vec::new();
+        for tag in self.holders().flat_map(|album| album.tags(&self.file)) {
+            if !tags.iter().any(|known| crdt::note::is_same_tag(known, tag)) {
+                tags.push(tag);
+            }
+        }
+        tags.sort_unstable();
+        tags
+    }
+
+    /// The names of the people in it, from A to Z.
+    pub fn people(self, node: &Snapshot) -> Vec<String> {
+        let names = self.holders().flat_map(|album| PhotoPeople::of(node, album).names_in(&self.file));
+        let by_lowercase: BTreeMap<String, String> = names.map(|name| (name.to_lowercase(), name)).collect();
+        by_lowercase.into_values().collect()
+    }
+
+    /// The time for a note that is written `now`. Albums that have the photo in their trash count too, since it may come back.
+    pub fn time_for_change(self, field: Field, now: u64) -> u64 {
+        let noting = self.albums.iter().filter(|album| album.has_notes_in(field));
+        let last_seen = noting.filter_map(|album| album.noted_at(&self.file, field)).max();
+        last_seen.map_or(now, |seen| now.max(seen + 1).min(crdt::limits::INTEGER_MAX))
+    }
+
+    /// The album whose note of this field counts.
     fn noted_last_in(self, field: Field) -> Option<&'a Album> {
-        let age = |album: &Album| Some((self.corrected_in(album, field), album.noted_at(&self.file, field)?));
-        let dated = self.holders().filter_map(|album| Some((age(album)?, album)));
+        let clearing_counts = Reading::of(field) == Reading::LastChange;
+        let noting = self.albums.iter().copied().filter(|album| album.has_notes_in(field));
+        let speaking = noting.filter(|album| clearing_counts || album.noted(&self.file, field).is_some());
+
+        let age = |album: &Album| {
+            let at = album.noted_at(&self.file, field).filter(|_| album.has_file(&self.file))?;
+            Some((self.corrected_in(album, field), at))
+        };
+        let dated = speaking.filter_map(|album| Some((age(album)?, album)));
         dated.max_by_key(|(age, album)| (*age, album.id())).map(|(_, album)| album)
     }
 
-    /// A note that has the time of the photo's entry came along with the file, and nobody knows how old its value is. Copies by
-    /// version 0.1.2 have such notes.
+    /// A note that has the time of the photo's entry came along with the file, and nobody knows how old its value is. Sidecars and
+    /// copies bring such notes.
     fn corrected_in(self, album: &Album, field: Field) -> Option<u64> {
         let at = album.noted_at(&self.file, field)?;
         let came_with_file = album.images_of_blob(&self.file).iter().any(|view| view.image.at == at);
@@ -107,24 +145,8 @@ impl<'a> Photo<'a> {
     }
 }
 
-/// [`Photo::ratings`] for all files at once. It takes one pass over each album, while asking for each file takes one over all albums.
-#[derive(Debug, PartialEq)]
-pub struct MergedRatings(pub(super) HashMap<BlobHash, BTreeMap<UserId, u8>>);
-
-impl MergedRatings {
-    pub fn of(albums: &[&Album]) -> Self {
-        let mut by_file = HashMap::new();
-        for album in albums {
-            for file in album.files() {
-                album.ratings(&file).for_each(|rating| add_rating(by_file.entry(file).or_default(), rating));
-            }
-        }
-        MergedRatings(by_file)
-    }
-}
-
 /// Of the stars that somebody has given in several albums the most count, as a heart does.
-fn add_rating(by_user: &mut BTreeMap<UserId, u8>, (user, stars): (UserId, u8)) {
+pub(super) fn add_rating(by_user: &mut BTreeMap<UserId, u8>, (user, stars): (UserId, u8)) {
     let most = by_user.entry(user).or_insert(stars);
     *most = stars.max(*most);
 }

@@ -13,7 +13,7 @@ use crdt::fact::Image;
 use crdt::id::{BlobHash, UserId};
 use crdt::{Album, ImageView, RatingView};
 
-use super::photo::MergedRatings;
+use super::stars::MergedRatings;
 use crate::run::Snapshot;
 use crate::stacks::{self, PhotoPeople, Stacks};
 
@@ -99,6 +99,20 @@ impl<'a> Pool<'a> {
     /// Whether the average rating of a file is at least this.
     pub fn has_stars(&self, file: &BlobHash, lowest: f64) -> bool {
         self.sum_ratings(file).mean().is_some_and(|mean| mean >= lowest)
+    }
+
+    /// The stars that a member has given a file.
+    pub fn stars_of(&self, user: UserId, file: &BlobHash) -> Option<u8> {
+        self.ratings(file).into_iter().find(|(rater, _)| *rater == user).map(|(_, stars)| stars)
+    }
+
+    /// The files of the photos that have a caption.
+    pub fn captioned_files(&self) -> HashSet<BlobHash> {
+        let mut captioned = self.files();
+        captioned.retain(|file| self.album.caption(file).is_some());
+
+        let beneath = self.stacks().others(captioned.iter().copied(), stacks::Reach::Beneath);
+        captioned.into_iter().chain(beneath).collect()
     }
 
     pub fn sum_ratings(&self, file: &BlobHash) -> RatingView {

@@ -15,7 +15,11 @@ use crate::run::{Handle, Snapshot};
 use crate::timeline::Timeline;
 
 #[derive(Debug, Clone, PartialEq, Eq)]
-pub struct Scope(Arc<[AlbumId]>);
+pub struct Scope {
+    albums: Arc<[AlbumId]>,
+    /// Whether all albums were asked for. There may be only one.
+    pub is_library: bool,
+}
 
 /// Each album of a scope, with a number that changes with it.
 pub type Marks = Vec<(AlbumId, u64)>;
@@ -24,19 +28,19 @@ pub(crate) type KeptTimeline = Kept<Marks, Vec<DatedFile>>;
 
 impl From<AlbumId> for Scope {
     fn from(album: AlbumId) -> Self {
-        Self(Arc::new([album]))
+        Self { albums: Arc::new([album]), is_library: false }
     }
 }
 
 impl FromIterator<AlbumId> for Scope {
     fn from_iter<T: IntoIterator<Item = AlbumId>>(albums: T) -> Self {
-        Self(albums.into_iter().collect())
+        Self { albums: albums.into_iter().collect(), is_library: true }
     }
 }
 
 impl Scope {
     pub fn albums(&self) -> &[AlbumId] {
-        &self.0
+        &self.albums
     }
 
     /// Calls `read` beside the node's loop. Fails: `not_found` if an album was quit meanwhile.
@@ -45,7 +49,7 @@ impl Scope {
         handle: &Handle,
         read: impl FnOnce(&Snapshot, &[&Album]) -> T + Send + 'static,
     ) -> Result<T, Failure> {
-        let ids = self.0.clone();
+        let ids = self.albums.clone();
         let result = handle.read_snapshot(move |node| {
             let albums: Option<Vec<_>> = ids.iter().map(|id| node.engine.album(id)).collect();
             Some(read(node, &albums?))

@@ -351,7 +351,7 @@ fn news_of_purges(album: &Album, changes: &[Change], name_of: impl Fn(&UserId) -
         let text = format!(
             "{} purged {} from {}; \0/purges tells when the files are deleted here",
             terminal::human::list_names(&Vec::from_iter(users), 3),
-            terminal::human::count(purges.len() as u64, "image", "images"),
+            terminal::human::files(purges.len() as u64),
             album.name()
         );
         News::Warning { text }

@@ -43,6 +43,8 @@ pub struct Handle {
     pub running_commands: RunningCommands,
     pub features: Features,
     pub(crate) merged_timeline: Arc<crate::photos::scope::KeptTimeline>,
+    pub(crate) stars_left_behind: Arc<crate::photos::stars::KeptStars>,
+    pub(crate) command_order: Arc<super::order::CommandOrder>,
     pub(crate) job_records: crate::health::jobs::JobRecords,
     pub(crate) watched_folders: std::sync::Arc<parking_lot::Mutex<crate::health::jobs::WatchedFolders>>,
     pub further: crate::custody::further::FurtherState,

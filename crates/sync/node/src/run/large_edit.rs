@@ -136,7 +136,7 @@ impl LargeEdit {
 
     /// Stores the command's origin together with its ops.
     pub fn with_origin(mut self, origin: Origin, handle: &Handle) -> Self {
-        self.writes.extend(origin.mark(handle.change, self.album, self.command));
+        self.writes.extend(origin.marks(handle, handle.change, self.album, self.command));
         self
     }
 

@@ -21,6 +21,7 @@ mod handle;
 mod holding_back;
 mod large_edit;
 mod links;
+pub(crate) mod order;
 pub(crate) mod origin;
 pub(crate) mod past;
 mod peer_requests;

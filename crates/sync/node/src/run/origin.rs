@@ -4,6 +4,7 @@
 //! must take back only what a person did. It only looks at this device's commands, so a mark in the local database is enough.
 //! Commands of older programs have no mark.
 
+use super::Handle;
 use crate::space::{IfUnreadable, Marks, Space};
 use crdt::fact::Fact;
 use crdt::id::{AlbumId, HeaderHash};
@@ -73,23 +74,27 @@ impl Node {
 
     /// The ops are queued for the disk later, by `carry_out`. So a crash cannot leave them there without their mark.
     fn note_origin(&self, origin: Origin, album: AlbumId, command: HeaderHash) {
-        if let Some(mark) = origin.mark(self.current_change, album, command) {
-            self.write_later("note the origin of a command", vec![mark]);
-        }
+        let marks = origin.marks(&self.handle, self.current_change, album, command);
+        self.write_later("note the origin of a command", marks);
     }
 }
 
 impl Origin {
     /// What has to be stored for a command of this origin.
-    pub(super) fn mark(
+    pub(super) fn marks(
         self,
+        handle: &Handle,
         change: Option<ChangeId>,
         album: AlbumId,
         command: HeaderHash,
-    ) -> Option<store::Write> {
+    ) -> Vec<store::Write> {
         match self {
-            Origin::Person => change.map(|change| change.mark(album, command)),
-            Origin::Background => Some(BACKGROUND_COMMANDS.mark(&(album, command))),
+            Origin::Person => {
+                let mut marks = Vec::from(handle.command_order.append(album, command));
+                marks.extend(change.map(|change| change.mark(album, command)));
+                marks
+            }
+            Origin::Background => vec![BACKGROUND_COMMANDS.mark(&(album, command))],
         }
     }
 }

@@ -252,6 +252,8 @@ impl Node {
             running_commands: RunningCommands::default(),
             features,
             merged_timeline: Arc::default(),
+            stars_left_behind: Arc::default(),
+            command_order: Arc::new(super::order::CommandOrder::load(&db)),
             job_records: crate::health::jobs::JobRecords::load(&db),
             watched_folders: Default::default(),
             further: Default::default(),

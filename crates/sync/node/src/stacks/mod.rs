@@ -13,6 +13,7 @@ mod parted;
 mod people;
 mod shown;
 
+use crdt::FactId;
 use std::borrow::Borrow;
 use std::collections::{BTreeMap, BTreeSet, HashMap, HashSet};
 use std::sync::Arc;
@@ -27,7 +28,7 @@ use serde::{Deserialize, Serialize};
 
 use self::pairs::PairFinder;
 pub use self::pairs::may_be_one_shot;
-pub use self::pairs::{is_raw, stem};
+pub use self::pairs::{is_raw, may_lie_beneath, stem};
 use self::parted::Parted;
 pub use self::people::PhotoPeople;
 pub use self::shown::{ShownVersion, best_covering};
@@ -100,16 +101,43 @@ struct Member {
 
 impl Stacks {
     pub fn of(album: &Album) -> Self {
-        let mut outlines = album.entry_refs().map(|entry| entry.outline());
-        if !outlines.any(|it| it.is_version || it.media.is_some_and(|media| pairs::may_lie_beneath(&media))) {
+        // Most entries belong with no other. So a first pass finds those that may, and only these are read in full.
+        let (mut files, mut stems) = (HashSet::new(), HashSet::new());
+        for entry in album.entry_refs() {
+            let outline = entry.outline();
+            if outline.is_version {
+                files.insert(outline.file);
+                files.extend(entry.image().and_then(|image| image.version).map(|version| version.source));
+            } else if outline.media.is_some_and(|media| pairs::may_lie_beneath(&media)) {
+                stems.insert(stem(entry.name()));
+            }
+        }
+        if files.is_empty() && stems.is_empty() {
             return Self::default();
         }
+
+        let may_be_stacked = |entry: &crdt::EntryRef<'_>| {
+            files.contains(&entry.file()) || (!stems.is_empty() && stems.contains(&stem(entry.name())))
+        };
         Self::of_entries(Some(album), |take| {
-            for (image, added_by) in album.entries() {
-                let as_added = |_| album.entries_from(&image.hash).next()?.1.taken;
-                take(&image, added_by, album.noted(&image.hash, Field::Taken).and_then(as_added));
+            for entry in album.entry_refs().filter(may_be_stacked) {
+                let Some(image) = entry.image() else { continue };
+                take(&image, entry.added_by(), unmended_date(album, &entry.id(), &image));
             }
         })
+    }
+
+    /// The stacks among these entries, which may be removed or purged ones, and the files of those that are no versions.
+    pub(crate) fn of_ids(album: &Album, entries: &[FactId]) -> (Self, BTreeSet<BlobHash>) {
+        let mut originals = BTreeSet::new();
+        let stacks = Self::of_entries(Some(album), |take| {
+            for id in entries {
+                let Some((image, added_by)) = album.entry_now(id).zip(album.added_by(id)) else { continue };
+                originals.extend(image.version.is_none().then_some(image.hash));
+                take(&image, added_by, unmended_date(album, id, &image));
+            }
+        });
+        (stacks, originals)
     }
 
     /// The stacks among these entries of an album, which may be removed ones. Their order does not matter.
@@ -117,9 +145,7 @@ impl Stacks {
         Self::of_entries(Some(album), |take| {
             for view in views {
                 let ImageView { id, image, added_by, .. } = view.borrow();
-                let as_added =
-                    |_| if let Fact::Image(added) = album.fact(id)?.fact { added.taken } else { None };
-                take(image, *added_by, album.noted(&image.hash, Field::Taken).and_then(as_added));
+                take(image, *added_by, unmended_date(album, id, image));
             }
         })
     }
@@ -211,6 +237,11 @@ impl Stacks {
         self.entries_beneath
     }
 
+    /// How many files lie beneath a top.
+    pub(crate) fn files_beneath(&self) -> usize {
+        self.members.iter().filter(|member| member.part != Part::Top).count()
+    }
+
     /// For each file of a pair, the pair's photo.
     pub fn photo_of_pair(&self, file: &BlobHash) -> Option<BlobHash> {
         let top = &self.members[self.member(file).filter(|member| member.part != Part::Version)?.top];
@@ -250,6 +281,12 @@ impl Stacks {
         views.extend(others.iter().flat_map(|file| album.images_of_blob(file)));
         views
     }
+}
+
+/// The date with which an entry was added, if a member has mended it since.
+fn unmended_date(album: &Album, id: &FactId, image: &Image) -> Option<String> {
+    album.noted(&image.hash, Field::Taken)?;
+    if let Fact::Image(added) = album.fact(id)?.fact { added.taken } else { None }
 }
 
 /// The stacks that were found last in each album, with the mark of its entries at that time. Lists over all albums need them all.

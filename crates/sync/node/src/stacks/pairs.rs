@@ -157,8 +157,8 @@ pub fn is_raw(image: &Image) -> bool {
     part_of(image, image.name.rsplit_once('.').map_or("tif", |(_, ending)| ending)) == Some(Part::Raw)
 }
 
-/// Whether [`part_of`] may take a file of this type for a RAW or a film.
-pub(super) fn may_lie_beneath(media: &str) -> bool {
+/// Whether a file of this type may be a RAW or a film.
+pub fn may_lie_beneath(media: &str) -> bool {
     ["video/", "image/x-", "image/tiff"].iter().any(|start| media.starts_with(start))
 }
 

@@ -3,6 +3,12 @@
 //! The crate `node` knows no command. It reads requests of any type that implements its trait `Requests` from a local socket, and
 //! calls `carry_out` for each. This file implements that trait, with the steps that come before and after every command.
 
+use albums_commands::albums::create_album::CreateAlbum;
+use commands_core::command::Command;
+use history_commands::history::last_change::settle_undo;
+use history_commands::history::undo::Undo;
+use members_commands::people::join::Join;
+use quitting_commands::quit_album::QuitAlbum;
 use std::path::PathBuf;
 use std::pin::Pin;
 
@@ -144,6 +150,11 @@ async fn check_and_run(
     if request.is::<Invite>() && request.album.is_none() {
         request.album = node.with(|node| node.album_id(None).ok().map(AlbumLabel::from)).await?;
     }
+    if let Some(undo) = request.get::<Undo>().cloned() {
+        let (undo, agreed) = (undo.in_album(request.album.clone()), request.agreed.clone());
+        request = node.read_snapshot(move |node| settle_undo(node, undo)).await??.into();
+        request.agreed = agreed;
+    }
     Box::pin(succession_commands::before_edit::follow_hand_overs(node, &request)).await?;
     let (mut match_doubts, mut tie_report) = (Vec::new(), TieReport::default());
     let album = if request.is::<InAllAlbums>() { Some(ALL_ALBUMS.into()) } else { request.album.clone() };
@@ -182,16 +193,22 @@ async fn check_and_run(
     let heirs_before = if changes { Some(WarningsBefore::read(node).await?) } else { None };
     let audiences_before = if request.only_looks() { None } else { Some(AudiencesBefore::read(node).await?) };
 
+    let breaks_undo = request.is::<CreateAlbum>() || request.is::<Join>() || request.is::<QuitAlbum>();
+
     // 4. Run it. A failure may carry a reply about the part that was done.
     let result = match request.get::<InAllAlbums>().cloned() {
         Some(change) => {
-            Box::pin(change.run_with(request.agreed, carry_out_for_page, node, progress_sender)).await
+            let work = change.run_with(request.agreed.clone(), carry_out_for_page, node, progress_sender);
+            on_behalf_of(request, Box::pin(work)).await
         }
         None => {
             let asker = request.clone();
             on_behalf_of(asker, with_edit_guard(guard, request.run(node, progress_sender))).await
         }
     };
+    if breaks_undo && result.is_ok() {
+        node.note_break_in_commands().await?;
+    }
     if let Some(fed_album) = fed_album
         && let Err(failure) = Box::pin(fed_album.note_agreement(node)).await
     {

@@ -116,6 +116,7 @@ fn news_of_a_moment_become_few_lines() {
         since: None,
         at: "2026-11-21T08:30:00Z".into(),
         news: News::ImageAdded {
+            beneath: false,
             name: name.into(),
             hash: String::new(),
             author: author.into(),

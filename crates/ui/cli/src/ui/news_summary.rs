@@ -1,6 +1,7 @@
 //! Joins news that came at the same moment into few lines. A handful of changes to an album get a line each, and any more are summed up
 //! for each member (`changes/activity.rs`).
 
+use node::photos::PhotoCount;
 use std::collections::{BTreeMap, BTreeSet};
 
 use node::ids::AlbumLabel;
@@ -170,8 +171,16 @@ fn add_to(activity: &mut Activity, news: &News) {
 
     match news {
         News::Noted { by, hash, .. } if is_edit || is_merge => activity.count_edit(by, hash, is_merge),
-        News::ImageAdded { author, .. } => activity.counts_of(author).added += 1,
-        News::ImageRemoved { by, .. } => activity.counts_of(by).removed += 1,
+        News::ImageAdded { author, .. } => {
+            let counts = activity.counts_of(author);
+            counts.added += 1;
+            counts.added_photos += PhotoCount::of_news(news);
+        }
+        News::ImageRemoved { by, .. } => {
+            let counts = activity.counts_of(by);
+            counts.removed += 1;
+            counts.removed_photos += PhotoCount::of_news(news);
+        }
         News::Rated { by, stars: Some(_), .. } => activity.counts_of(by).rated += 1,
         News::Chat { user, text, .. } => activity.add_chat_line(user, text),
         News::Noted { by, field, count, taken_back: false, .. } if field == "comment" => {

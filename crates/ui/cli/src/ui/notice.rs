@@ -72,7 +72,7 @@ fn marked_text(notice: &Notice) -> String {
         News::Noted { field, count, key, value: Some(_), taken_back: false, .. }
             if field == "tag" && key == WAITING_TAG =>
         {
-            let images = human::count(*count, "image", "images");
+            let images = human::files(*count);
             format!("{album}: links withhold {images} until a member agrees; see \0/answers")
         }
         News::Noted { by, field, count, name, hash, key, value, taken_back, standing } => {
@@ -82,16 +82,16 @@ fn marked_text(notice: &Notice) -> String {
                 key: key.clone(),
                 value: value.clone(),
             };
+            let notes =
+                |field| Notes { field, count: *count, photos: Default::default(), notes: vec![first] };
             let did = match (EditNews::of(&notice.news), serde_json::from_value(field.as_str().into())) {
                 (Some(EditNews::Edited(_)), _) => format!("edited {}", short(name)),
                 (Some(EditNews::Merged(_)), _) => format!("merged the edits of {}", short(name)),
                 (Some(EditNews::Replaced(_)), _) => format!("replaced an edit of {}", short(name)),
-                (None, Ok(field)) if *taken_back => {
-                    Notes { field, count: *count, notes: vec![first] }.taken_back_text()
-                }
+                (None, Ok(field)) if *taken_back => notes(field).taken_back_text(),
                 (None, Ok(field)) => {
                     let mark = if standing == "lost" { " (lost a conflict)" } else { "" };
-                    Notes { field, count: *count, notes: vec![first] }.text() + mark
+                    notes(field).text() + mark
                 }
                 (None, Err(_)) => "changed something".to_owned(),
             };
@@ -160,7 +160,7 @@ fn marked_text(notice: &Notice) -> String {
         News::Held { user, count, images, why } => {
             let what = match images {
                 0 => human::count(*count, "edit", "edits"),
-                n => human::count(*n, "image", "images"),
+                n => human::files(*n),
             };
             let why = shorten(why, 120);
             format!("{what} by {} on hold in {album}: {why}; \0/held shows them", short(user))

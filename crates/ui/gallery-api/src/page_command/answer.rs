@@ -1,5 +1,6 @@
 //! The reply of a command as a page gets it: the keys that its browser may know, the ids for an undo, and the history in words.
 
+use commands_core::changes::edit_change::EditChange;
 use serde_json::{Map, Value, json};
 
 use super::ChangedPhotos;
@@ -37,6 +38,10 @@ impl PageAnswer {
                 shown["text"] = json!(entry_text(entry));
                 shown["may_undo"] = json!(history.undoable.contains(&entry.id));
                 shown["pictures"] = json!(pictures(entry));
+                shown["edit"] = json!(
+                    EditChange::of(&entry.did)
+                        .map(|edit| edit_for_page(&edit, history.merges.contains(&entry.id)))
+                );
 
                 // From the effects, the page would make a sentence that credits the carrier with them.
                 if history.inherited.contains(&entry.id) {
@@ -105,9 +110,23 @@ fn entry_text(entry: &LogEntry) -> String {
     }
 }
 
+/// What a page needs to say that photos were edited.
+fn edit_for_page(edit: &EditChange<'_>, is_merge: bool) -> Value {
+    let kind = if is_merge { json!("merged") } else { json!(edit.kind) };
+    let name = edit.choices.notes.first().map(|note| &note.name);
+    json!({"kind": kind, "photos": edit.choices.photos, "name": name})
+}
+
 /// The first images that a command was about, each once.
 fn pictures(entry: &LogEntry) -> Vec<PageImage> {
-    let named = entry.did.iter().flat_map(|effect| match effect {
+    // An edit is shown by its photo, and not by the pictures before and after it.
+    let is_edit = EditChange::of(&entry.did).is_some();
+    let is_shown = |effect: &&Effect| {
+        !is_edit
+            || matches!(effect, Effect::Noted(notes) | Effect::Unnoted(notes) if notes.field == crdt::note::Field::Top)
+    };
+
+    let named = entry.did.iter().filter(is_shown).flat_map(|effect| match effect {
         Effect::Added(names) | Effect::Restored(names) | Effect::Removed(names) => {
             names.images.iter().map(|image| (image.hash, &image.name)).collect()
         }

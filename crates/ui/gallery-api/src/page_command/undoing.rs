@@ -33,9 +33,7 @@ pub(super) fn undo(page: &mut PageInput<'_>) -> Result<Work> {
         let change =
             album.zip(CommandId::from_hex(&command)).and_then(|(album, id)| node.change_of(album, id));
         if change.is_none_or(|change| changes.insert(change)) {
-            undos.push(
-                Undo { command: Some(command) }.in_album(album.map(AlbumLabel::from).or(label.clone())),
-            );
+            undos.push(Undo::of(command).in_album(album.map(AlbumLabel::from).or(label.clone())));
         }
     }
     Ok(Work::Undo(Undoing { undos, sender: page.sender }))
@@ -88,7 +86,7 @@ impl Undoing {
             report.lacks_originals |=
                 undone.did.iter().any(|effect| matches!(effect, Effect::WithoutCopy(_)));
             report.album = undone.album;
-            report.done += undone.did.iter().map(changed_images).sum::<u64>();
+            report.done += undone.did.iter().map(changed_photos).sum::<u64>();
             report.later_work.extend(undone.later_work);
             report.replacement_seen_by.extend(undone.replacement_seen_by);
             // Undoing these undos, in this order, brings everything back.
@@ -132,10 +130,10 @@ fn access_to_undo(node: &Snapshot, undo: &InAlbum<Undo>) -> Result<Access> {
     Ok(facts.map(access_to).max().unwrap_or(Access::PairedTemporarily))
 }
 
-/// How many images a command added, removed, restored or rated by this effect.
-fn changed_images(effect: &Effect) -> u64 {
+/// How many photos a command added, removed, restored or rated by this effect.
+fn changed_photos(effect: &Effect) -> u64 {
     match effect {
-        Effect::Added(names) | Effect::Removed(names) | Effect::Restored(names) => names.count,
+        Effect::Added(names) | Effect::Removed(names) | Effect::Restored(names) => names.photos.get(),
         Effect::Rated { .. } => 1,
         _ => 0,
     }

@@ -85,6 +85,6 @@ impl Command for AddUploads {
 
 impl Show for AddedUploads {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        format!("added {}\n", human::count(self.added, "image", "images")).into()
+        format!("added {}\n", human::files(self.added)).into()
     }
 }

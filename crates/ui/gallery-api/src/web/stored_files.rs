@@ -92,7 +92,10 @@ impl Command for FindFiles {
             let live_count = views.len();
             if !absent.is_empty() {
                 views.extend(
-                    album.gone().iter().filter(|it| absent.remove(&it.image.hash)).map(view_of_removed),
+                    node::photos::trash::entries(node, album)
+                        .iter()
+                        .filter(|it| absent.remove(&it.image.hash))
+                        .map(view_of_removed),
                 );
             }
             let custody = std::cell::LazyCell::new(|| Custody::of(node, album));

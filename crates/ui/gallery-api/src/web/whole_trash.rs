@@ -6,23 +6,21 @@
 //!
 //! Effects of `WholeTrash`: none.
 
+use crdt::history::Deed;
 use crdt::id::HeaderHash;
+use crdt::note::Field;
 use crdt::story::GoneView;
-use node::stacks::Stacks;
+use node::photos::PhotoCount;
+use node::photos::trash::{self, TrashedPhotos};
 
 use albums_commands::copying::undoing::removals_by_moves;
 use commands_core::changes::arrivals::arrival_times;
 use commands_core::changes::overruled::OverruledWork;
 use commands_core::changes::removers::Removers;
 use commands_core::prelude::*;
-use commands_core::selection::image_choice::view_of_removed;
-use history_commands::history::undo::Undo;
 
 /// How far a chain of edits is followed to find its photo. A member could write one without an end.
 const EDIT_CHAIN_MAX: usize = 16;
-/// Among so many of the owner's last commands the deletion is looked for. Nothing can be written to a deleted album, so only what
-/// the owner's other computers did meanwhile comes after it.
-const COMMANDS_AFTER_DELETION_MAX: usize = 64;
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub(crate) struct WholeTrash {
@@ -39,8 +37,8 @@ pub struct TrashContents {
     /// The wanted part of the list, the last removed first.
     pub photos: Vec<TrashedPhoto>,
     /// How many deleted photos the wanted albums have together, and how many moved ones.
-    pub removed: u64,
-    pub moved: u64,
+    pub removed: PhotoCount,
+    pub moved: PhotoCount,
     /// All albums here, by name.
     pub albums: Vec<TrashOfAlbum>,
 }
@@ -50,8 +48,8 @@ pub struct TrashOfAlbum {
     pub id: Hex<AlbumId>,
     pub name: String,
     /// How many deleted photos its trash has, and how many moved ones.
-    pub removed: u64,
-    pub moved: u64,
+    pub removed: PhotoCount,
+    pub moved: PhotoCount,
     /// How many edits it has that newer ones have replaced. They are not listed, since they would bury the photos.
     pub earlier_edits: u64,
     /// After how many seconds in the trash a photo is purged.
@@ -133,8 +131,8 @@ impl WholeTrash {
 
         TrashContents {
             photos: photos.into_values().collect(),
-            removed: photo_count(wanted.iter().flat_map(|trash| &trash.removed)),
-            moved: photo_count(wanted.iter().flat_map(|trash| &trash.moved)),
+            removed: trash::count(wanted.iter().flat_map(|trash| &trash.removed)),
+            moved: trash::count(wanted.iter().flat_map(|trash| &trash.moved)),
             albums: trashes.iter().map(|trash| trash.summary(node)).collect(),
         }
     }
@@ -146,9 +144,13 @@ struct Line<'a> {
     view: &'a GoneView,
     removal: String,
     removed: Option<String>,
+    /// The number of the removal, if it was given on this computer.
+    number: Option<u64>,
+    /// How many people would get the photo again.
+    member_count: usize,
 }
 
-/// The lines of each photo. The photos keep the order of their first lines.
+/// The lines of each photo, first those of the removal that Restore takes back. The photos keep the order in which they first come.
 fn by_photo(lines: Vec<Line<'_>>) -> Vec<Vec<Line<'_>>> {
     let mut positions = BTreeMap::new();
     let mut photos: Vec<Vec<Line<'_>>> = Vec::new();
@@ -159,11 +161,16 @@ fn by_photo(lines: Vec<Line<'_>>) -> Vec<Vec<Line<'_>>> {
             None => photos.push(vec![line]),
         }
     }
-    photos
-}
 
-fn photo_count<'a>(views: impl IntoIterator<Item = &'a GoneView>) -> u64 {
-    BTreeSet::from_iter(views.into_iter().map(|view| view.image.hash)).len() as u64
+    // Only this computer's own commands are known to have seen each other. Of other removals, neither a clock nor the order of their
+    // arrival tells the last. Then the one goes first whose album shares least.
+    for lines in &mut photos {
+        match lines.iter().all(|line| line.number.is_some()) {
+            true => lines.sort_by_key(|line| std::cmp::Reverse(line.number)),
+            false => lines.sort_by_key(|line| (line.member_count, line.album)),
+        }
+    }
+    photos
 }
 
 /// For each op that has removed one of these entries, the id of its removal: that of the change, if several albums have a part in it,
@@ -183,23 +190,13 @@ struct AlbumTrash<'a> {
     removed: Vec<GoneView>,
     moved: Vec<GoneView>,
     removal_ids: BTreeMap<HeaderHash, String>,
-    earlier_edit_count: usize,
+    earlier_edits: u64,
 }
 
 impl<'a> AlbumTrash<'a> {
     fn read(node: &Snapshot, album: &'a Album, albums: &[&Album]) -> Self {
-        let mut gone = album.gone();
-        let earlier_edit_count = gone.extract_if(.., |view| album.is_earlier_edit(&view.image)).count();
-
-        // What went together with the top of its stack belongs to that photo.
+        let TrashedPhotos { tops: gone, earlier_edits } = TrashedPhotos::of(node, album);
         let removal_ids = removal_ids(node, album, &gone);
-        let stacks = Stacks::within(album, gone.iter().map(view_of_removed));
-        let removed_files: BTreeSet<_> =
-            gone.iter().map(|view| (view.image.hash, &removal_ids[&view.removal])).collect();
-        gone.retain(|view| {
-            let top = stacks.top_above(&view.image.hash);
-            !top.is_some_and(|top| removed_files.contains(&(top, &removal_ids[&view.removal])))
-        });
 
         let moves = if gone.is_empty() { BTreeSet::new() } else { removals_by_moves(node, album.id()) };
 
@@ -214,7 +211,7 @@ impl<'a> AlbumTrash<'a> {
             moving_ops.contains(&view.removal) && other_album_with(albums, album, &view.image.hash).is_some()
         };
         let (moved, removed) = gone.into_iter().partition(is_moved);
-        AlbumTrash { album, removed, moved, removal_ids, earlier_edit_count }
+        AlbumTrash { album, removed, moved, removal_ids, earlier_edits }
     }
 
     fn lines(&self, node: &Snapshot, wants_moved: bool) -> Vec<Line<'_>> {
@@ -222,11 +219,16 @@ impl<'a> AlbumTrash<'a> {
         let removals: BTreeSet<HeaderHash> = views.iter().map(|view| view.removal).collect();
         let times = arrival_times(node.db(), self.album.id(), removals.iter().map(|op| op.hex()).collect());
 
+        let numbers = if views.is_empty() { BTreeMap::new() } else { node.command_numbers(self.album.id()) };
+        let member_count = self.album.roles().len();
+
         let mut lines = Vec::new();
         for view in views {
             let (removal, removed) =
                 (self.removal_ids[&view.removal].clone(), times.get(&view.removal.hex()).cloned());
-            lines.push(Line { album: self.album.id(), view, removal, removed });
+            let number =
+                self.album.command_of(&view.removal).and_then(|command| numbers.get(&command).copied());
+            lines.push(Line { album: self.album.id(), view, removal, removed, number, member_count });
         }
         lines
     }
@@ -282,9 +284,9 @@ impl<'a> AlbumTrash<'a> {
         TrashOfAlbum {
             id: album.id().into(),
             name: album.name().to_owned(),
-            removed: photo_count(&self.removed),
-            moved: photo_count(&self.moved),
-            earlier_edits: self.earlier_edit_count as u64,
+            removed: trash::count(&self.removed),
+            moved: trash::count(&self.moved),
+            earlier_edits: self.earlier_edits,
             expires_after: album.expiries().pop().map(|(_, after_ms)| after_ms / 1000),
             last_purge: album.purges().iter().map(|purge| purge.at).max().map(rfc3339),
             deletion: own_deletion(node, album),
@@ -335,13 +337,12 @@ fn own_deletion(node: &Snapshot, album: &Album) -> Option<String> {
         return None;
     }
 
-    // In a deleted album, `undo` accepts nothing but the deletion.
-    let can_be_undone = |id: &String| {
-        let undo = Undo { command: Some(id.clone()) };
-        undo.plan(Some(&album.id().hex()), node).is_ok()
-    };
-    let own_commands = album.history().filter(|command| Some(command.user) == node.user());
-    own_commands.take(COMMANDS_AFTER_DELETION_MAX).map(|command| command.id.hex()).find(can_be_undone)
+    let deletes =
+        |deed: &Deed| matches!(deed, Deed::Noted { field: Field::Deleted, is_taken_back: false, .. });
+    let mut in_effect =
+        album.history().filter(|command| Some(command.user) == node.user() && command.undone_by.is_none());
+    let deletion = in_effect.find(|command| album.deeds_in_brief(command).iter().any(deletes))?;
+    Some(deletion.id.hex())
 }
 
 impl Show for TrashContents {
@@ -360,7 +361,7 @@ impl Show for TrashContents {
             ]
         };
         let out = lay_out_rows("", &self.photos.iter().map(row).collect::<Vec<_>>());
-        let notes = if self.removed == 0 { "the trash is empty\n" } else { "" };
+        let notes = if self.removed.is_zero() { "the trash is empty\n" } else { "" };
         Page { out, notes: notes.to_owned(), next: None }
     }
 }

@@ -20,8 +20,10 @@ export function noteUpload(commands) {
   remember("uploads", JSON.stringify([...known].slice(-COMMANDS_KEPT)));
 }
 
-/** @param {Entry} entry */
-function kindOfRun({ did, undoes }) {
+/** @param {Entry & {edit?: object}} entry */
+function kindOfRun({ did, undoes, edit }) {
+  if (edit) return undefined;
+
   const effect = did.find((it) => it.kind === "added" || it.kind === "removed" || it.kind === "restored");
   const isUpload = effect?.kind === "added" && !effect.images.some((image) => image.recipe);
   return isUpload || undoes ? effect?.kind : undefined;

@@ -8,18 +8,37 @@ import { ROLES } from "../members/roles.js";
 
 /** @import { Entry } from "./runs.js" */
 /** @typedef {Entry["did"][number]} Effect */
+/** @typedef {{kind: "edited" | "merged" | "look-off" | "edit-off" | "taken-back", photos: number, name: string}} Edit */
 /** @typedef {[import("../core/dom.js").Child, (string | null)?]} Sentence With the words or the value that it is about. */
 
 /** What else a command with one of these did is a part of it. */
 const LEADING = ["purged", "called-back", "created", "added", "restored", "removed"];
 const DETAIL_MAX = 200;
 
-/** @type {(count: number, first?: {name: string}) => string} */
-const photos = (count, first) => (count === 1 && first?.name && shownName(first.name)) || tn(count, "{n} photo", "{n} photos");
+/**
+ * What a sentence calls the photos. Versions whose photos are not among them are counted as files.
+ * @type {(counts: {photos: number, files: number}, first?: {name: string}) => string}
+ */
+function named({ photos, files }, first) {
+  if ((photos || files) === 1 && first?.name) return shownName(first.name);
+  return photos ? tn(photos, "{n} photo", "{n} photos") : tn(files, "{n} file", "{n} files");
+}
+
+/** @type {(who: Element, edit: Edit) => Sentence} */
+function ofEdit(who, { kind, photos, name }) {
+  const values = { who, what: named({ photos, files: 0 }, { name }) };
+  switch (kind) {
+    case "edited": return [tParts("{who} edited {what}", values)];
+    case "merged": return [tParts("The edits of {what} were merged", { what: values.what })];
+    case "look-off": return [tParts("{who} took the look off {what}", values)];
+    case "edit-off": return [tParts("{who} took the edit off {what}", values)];
+    case "taken-back": return [tParts("{who} took back the edit of {what}", values)];
+  }
+}
 
 /** @type {(who: Element, effect: Extract<Effect, {kind: "noted"}>) => Sentence | undefined} */
-function ofNotes(who, { field, count, notes }) {
-  const values = { who, what: photos(count, notes[0]) };
+function ofNotes(who, { field, count, photos, notes }) {
+  const values = { who, what: named({ photos, files: count }, notes[0]) };
   const [{ key, value }] = notes;
   const ifAlike = (/** @type {string | null} */ text) => (notes.every((note) => note.key === key && note.value === value) ? text : null);
   switch (String(field)) {
@@ -39,19 +58,16 @@ function ofNotes(who, { field, count, notes }) {
   }
 }
 
-/** How many of the removed or restored files are versions that went along with their photo. @param {Effect} effect */
-function versionsBeside(effect) {
-  if (effect.kind !== "removed" && effect.kind !== "restored") return 0;
-
-  const files = new Set(effect.images.map((image) => image.hash));
-  return effect.images.filter((image) => image.version_of && files.has(image.version_of)).length;
-}
-
 /** @type {(who: Element, effects: Effect[]) => Sentence | undefined} They are of one kind. */
 function ofEffects(who, effects) {
   const [effect] = effects;
-  const count = effects.reduce((sum, it) => sum + ("count" in it ? it.count ?? 1 : 1) - versionsBeside(it), 0);
-  const about = (/** @type {{name: string}} */ first) => ({ who, what: photos(count, first) });
+  const counts = { photos: 0, files: 0 };
+  for (const it of effects) {
+    counts.photos += "photos" in it ? it.photos : 1;
+    counts.files += "count" in it ? it.count ?? 1 : 1;
+  }
+
+  const about = (/** @type {{name: string}} */ first) => ({ who, what: named(counts, first) });
   switch (effect?.kind) {
     case "created": return [tParts("{who} made the album", { who }), effect.name];
     case "renamed": return [tParts("{who} renamed the album", { who }), effect.name];
@@ -77,20 +93,13 @@ function ofOthers(who, { text, undoes }) {
   return undoes ? [tParts("{who} took a change back", { who })] : [tParts("{who} changed something", { who }), text];
 }
 
-/** Undoing an edit removes one version and restores another, but no photo comes or goes. @param {Entry} entry */
-function withoutSwappedEdits({ did, undoes }) {
-  const movesVersions = (/** @type {Effect} */ effect) =>
-    (effect.kind === "removed" || effect.kind === "restored") && effect.images.every((image) => image.version_of);
-
-  return undoes ? did.filter((effect) => !movesVersions(effect)) : did;
-}
-
 /** @param {Entry[]} run */
 export function sentenceOf(run) {
   const who = h("strong", null, h("bdi", null, run[0].guest ?? nameOf(run[0].user)));
-  const effects = run.flatMap(withoutSwappedEdits);
+  const effects = run.flatMap(({ did }) => did);
   const kind = LEADING.find((leading) => effects.some((it) => it.kind === leading)) ?? effects[0]?.kind;
-  const [words, detail] = ofEffects(who, effects.filter((it) => it.kind === kind)) ?? ofOthers(who, run[0]);
+  const { edit } = /** @type {{edit?: Edit}} */ (run[0]);
+  const [words, detail] = (edit && ofEdit(who, edit)) ?? ofEffects(who, effects.filter((it) => it.kind === kind)) ?? ofOthers(who, run[0]);
   const shown = detail && [...detail].slice(0, DETAIL_MAX).join("");
   return [h("p", null, words), shown && h("p", { class: "muted" }, h("bdi", null, shown, shown !== detail && "…"))];
 }

@@ -29,7 +29,7 @@ export function holderWithId({ cards = [], user }, id) {
 }
 
 /**
- * The albums through which a list has a photo. The first is the photo's own: the list shows its picture and its caption.
+ * The albums through which a list has a photo. The first is the photo's own: the list shows its picture.
  * @type {(shown: Shown, image: {album_ids?: string[]}) => Holder[]}
  */
 export const holdersOf = ({ api, me }, image) => image.album_ids?.map((id) => holderWithId(me, id)) ?? [{ api, album: me.album, role: me.role }];

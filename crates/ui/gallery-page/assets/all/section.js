@@ -3,7 +3,7 @@
 import { button, fill, h, icon } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { listed } from "../core/text.js";
-import { membersText, publicText } from "../sharing/audience.js";
+import { membersText } from "../sharing/audience.js";
 import { commentSection } from "../viewer/talk.js";
 import { holdersOf } from "./albums.js";
 import { offerEdit } from "./edits.js";
@@ -23,7 +23,6 @@ export function albumSection(subject) {
     "section",
     { class: "photo-albums", hidden: holders.length === 0 },
     holders.length > 0 && [h("h3", null, t("Albums")), h("div", { class: "row" }, holders.map(link))],
-    holders.length > 1 && h("small", { class: "muted" }, t("The caption, tags and names above are those of {album}, and are changed only there.", { album: me.album })),
     aboutBoxes,
     aboutEdit,
   );
@@ -62,9 +61,7 @@ export function conversations(subject) {
   const threads = holders.map((holder) => {
     const { api, ...standing } = holder;
     const card = cardOf(holder);
-    // Only members read comments, but a link shows the caption too.
-    const captionMark = card?.audience.links.length ? publicText(card.audience.links, { isShort: true }) : "";
-    const audience = { album: holder.album, members: card ? membersText(card) : "", captionMark, hasOwnCaption: api.id !== subject.api.id };
+    const audience = { album: holder.album, members: card ? membersText(card) : "" };
     return { api, section: commentSection({ ...subject, api, me: { ...subject.me, ...standing } }, audience) };
   });
 

@@ -29,7 +29,8 @@ export async function show(root, { me: { account, user, word, albums }, name, pa
   const wish = takeWish(context);
   const timeline = await showTimeline(root, context, `#/${name}`, { favourites, moreActions: wish?.moreActions });
   const { head, choice, settled, navigate } = timeline;
-  head.tools.append(listMenu(context, timeline));
+  const duplicates = { label: t("Duplicates"), icon: "copy", onClick: () => go("#/duplicates") };
+  head.tools.append(listMenu(context, timeline, async () => (favourites ? [] : [duplicates])));
   if (wish) {
     head.notes.append(wish.note);
     choice?.begin();

@@ -18,12 +18,16 @@ const arrivals = new Map();
 
 /** @type {Record<string, (notice: Notice) => string | false>} */
 const TEXTS = {
-  "image-added": ({ author, name }) => t("{who} added {name}", { who: nameOf(author), name }),
-  "image-removed": ({ by, name }) => t("{who} removed {name}", { who: nameOf(by), name }),
+  "image-added": ({ author, name, beneath }) => !beneath && t("{who} added {name}", { who: nameOf(author), name }),
+  "image-removed": ({ by, name, beneath }) => !beneath && t("{who} removed {name}", { who: nameOf(by), name }),
   "more-changes": ({ by, count: n }) => tn(n, "{who} made {n} more change", "{who} made {n} more changes", { who: nameOf(by) }),
   "version-false": ({ name }) => t("{name} does not match its edits", { name }),
   rated: ({ by, name }) => t("{who} rated {name}", { who: nameOf(by), name }),
-  noted: ({ by, name, field, taken_back }) => field === "comment" && !taken_back && t("{who} commented on {name}", { who: nameOf(by), name }),
+  noted({ by, name, field, key, taken_back: isTakenBack }) {
+    if (isTakenBack) return false;
+    if (field === "top" && key === "edited") return t("{who} edited {what}", { who: nameOf(by), what: name });
+    return field === "comment" && t("{who} commented on {name}", { who: nameOf(by), name });
+  },
   // The page has notes of its own about a change of owner.
   chat: ({ user, text, heir }) => !location.hash.endsWith("/activity") && !heir && `${nameOf(user)}: ${text}`,
   "member-added": ({ user }) => t("{who} is a member now", { who: nameOf(user) }),

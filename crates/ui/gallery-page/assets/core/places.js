@@ -19,6 +19,7 @@ export const HOME_PLACES = [
   { name: "albums", folder: "albums", label: t("Albums"), icon: "albums" },
   { name: "favourites", folder: "all", label: t("Favourites"), icon: "heart" },
   { name: "map", folder: "all", label: t("Map"), icon: "place" },
+  { name: "duplicates", folder: "duplicates", under: "all" },
   { name: "trash", folder: "trash", label: t("Trash"), icon: "trash" },
   { name: "settings", folder: "settings", label: t("Settings"), icon: "settings" },
   { name: "safety", folder: "safety", under: "settings" },

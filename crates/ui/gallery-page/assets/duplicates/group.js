@@ -3,7 +3,7 @@
 import { button, h, icon } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
-import { ago, bytes, day } from "../core/text.js";
+import { ago, bytes, day, listed } from "../core/text.js";
 import { tileOf } from "../viewer/image.js";
 
 /** @typedef {import("../viewer/image.js").Entry} Entry */
@@ -49,6 +49,7 @@ export function groupCard(api, copies, { keepFirst, keepAll, linkOf, open }) {
       h("strong", null, [width && height && `${width} × ${height}`, bytes(copy.size ?? 0)].filter(Boolean).map((text) => h("span", null, text))),
       h("bdi", { title: copy.name }, copy.name),
       h("small", { class: "muted" }, t("Added by {who}", { who: nameOf(copy.author ?? "") }), copy.added && `, ${ago(copy.added)}`),
+      copy.albums && h("small", { class: "muted", dir: "auto" }, listed(copy.albums.map(({ name }) => name))),
       talk(copy) && h("small", { class: "muted copy-talk", dir: "auto" }, talk(copy)),
       keep,
     );

@@ -1,5 +1,6 @@
-// The photos that are in the album more than once. Nothing is removed unless the user says which copy stays.
+// The photos that are more than once in an album, or in all of them. Nothing is removed unless the user says which copy stays.
 
+import { allAlbums } from "../core/api.js";
 import { confirm } from "../core/dialogs.js";
 import { button, emptyState, fill, fillList, h, useStyle } from "../core/dom.js";
 import { change, showError, toast } from "../core/feedback.js";
@@ -13,6 +14,7 @@ import { listOfFiles } from "../search/listings.js";
 import { PhotoAddress } from "../timeline/photo_address.js";
 import { TileList } from "../timeline/tiles.js";
 import { groupCard, spareBytes } from "./group.js";
+import { askAboutAlbums, keepInAlbum, keepInAllAlbums } from "./keeping.js";
 
 /** @typedef {import("../viewer/image.js").Entry} Entry */
 
@@ -21,21 +23,30 @@ const GROUPS_STEP = 50;
 /** A group that gets a further copy is another group. @param {Entry[]} copies */
 const keyOf = (copies) => copies.map(({ hash }) => hash.slice(0, 8)).sort().join("");
 
-/** @param {{groups: {name: string, removed: unknown[]}[], left: string[], edited?: string[], may_join_links?: boolean}} answer */
-function keptText({ groups, left, edited, may_join_links: mayJoinLinks }) {
+/** @param {import("./keeping.js").Kept} answer */
+function keptText({ groups, left, edited = [], with_more: withMore = [], may_join_links: mayJoinLinks }) {
   const removed = groups.reduce((sum, group) => sum + group.removed.length, 0);
-  const kept = groups.length === 1 ? groups[0].name : tn(groups.length, "{n} photo", "{n} photos");
+  const keptCount = new Set(groups.map(({ name }) => name)).size;
+  const kept = keptCount === 1 ? groups[0].name : tn(keptCount, "{n} photo", "{n} photos");
   const done = removed && tn(removed, "Kept {kept}, and moved {n} copy to the trash", "Kept {kept}, and moved {n} copies to the trash", { kept });
   const stay = left.length && t("You may not remove {names}", { names: left.length > 2 ? tn(left.length, "{n} copy", "{n} copies") : listed(left) });
-  const stayEdited = edited && t("Edited, so not removed: {names}", { names: listed(edited) });
+  const stayEdited = edited.length && t("Edited, so not removed: {names}", { names: listed(edited) });
   const published = mayJoinLinks && t("Published links may now show the copy that stays");
-  return [done, stay, stayEdited, published].filter(Boolean).join(" · ");
+  const wordsGone = withMore.length && t("A caption, or the comments or stars of others, went to the trash with {names}", { names: listed(withMore) });
+  return [done, stay, stayEdited, wordsGone, published].filter(Boolean).join(" · ");
 }
 
-/** @param {HTMLElement} root @param {import("../core/types.js").ViewContext} context */
-export async function show(root, context) {
+/** Outside an album a view gets the home in the place of `me`. @param {import("../core/types.js").ViewContext} context */
+function inAllAlbums(context) {
+  const { user, word, albums } = /** @type {import("../core/types.js").Home} */ (/** @type {unknown} */ (context.me));
+  return { ...context, api: allAlbums, me: { album: t("All photos"), user, word, cards: albums } };
+}
+
+/** @param {HTMLElement} root @param {import("../core/types.js").ViewContext} given */
+export async function show(root, given) {
+  const context = given.api.id ? given : inAllAlbums(given);
   const { api, me, parts, signal } = context;
-  const mayChange = isAtLeast(me, "contributor");
+  const mayChange = api.isAll || isAtLeast(me, "contributor");
   /** The groups of which the user wants all, such as a burst. Only this browser knows them. */
   const wanted = new Set(recall(`all-kept.${api.id}`)?.split(" ").filter(Boolean));
   /** @type {Entry[][]} */
@@ -48,15 +59,15 @@ export async function show(root, context) {
   const tiles = new TileList(api);
   tiles.want({ source: { narrows: true, list: async () => listOfFiles(api, { files: [...new Set(shown().flat().map(({ hash }) => hash))], months: null }) } });
   const onClose = (/** @type {string} */ hash) => /** @type {HTMLElement | null} */ (list.querySelector(`a[href$="${hash}"]`))?.focus();
-  const address = new PhotoAddress({ api, me, tiles, base: `#/album/${api.id}/duplicates`, onClose, signal });
+  const address = new PhotoAddress({ api, me, tiles, base: api.isAll ? "#/duplicates" : `#/album/${api.id}/duplicates`, onClose, signal });
 
   /** @param {Entry[][]} chosen In each the copy that stays comes first. */
   async function keepFirst(chosen) {
-    // Only names tell two entries of one file apart.
-    const named = chosen.map((copies) => copies.map(({ hash, name }) => (copies.filter((other) => other.hash === hash).length > 1 ? name : hash)));
-    const done = await change(api, api.run("keep-best", { groups: named }), keptText);
+    if (api.isAll && !(await askAboutAlbums(me, chosen))) return;
+
+    const done = await change(api, api.isAll ? keepInAllAlbums(me, chosen) : keepInAlbum(api, chosen), keptText);
     // Comparing a large album anew takes seconds.
-    if (done && !done.left.length && !done.edited) {
+    if (done && !done.left.length && !done.edited?.length) {
       const [keys, { length }] = [new Set(chosen.map(keyOf)), groups];
       groups = groups.filter((copies) => !keys.has(keyOf(copies)));
       answer.total -= length - groups.length;
@@ -69,7 +80,7 @@ export async function show(root, context) {
     const chosen = shown();
     const others = chosen.reduce((sum, copies) => sum + copies.length - 1, 0);
     const going = tn(others, "{n} copy goes to the trash, with any RAW, video and versions.", "{n} copies go to the trash, with any RAW, video and versions.");
-    const text = `${going} ${t("The words and your stars go to the photos that stay; other members' stars become comments.")}`;
+    const text = `${going} ${t("The copy that you keep gets the tags, the names and your stars.")}`;
     const title = tn(chosen.length, "Keep the best of {n} group?", "Keep the best of {n} groups?");
     if (await confirm({ title, text, yes: t("Keep the best") })) await keepFirst(chosen);
   }
@@ -110,7 +121,7 @@ export async function show(root, context) {
     const facts = [
       visible.length && found,
       spare && isWhole && t("The other copies take {size}.", { size: bytes(spare) }),
-      visible.length && (mayChange ? t("The copy that you keep gets the stars and words of all.") : t("You may not remove copies here.")),
+      visible.length && (mayChange ? t("The copy that you keep gets the tags, the names and your stars.") : t("You may not remove copies here.")),
       compared.waiting && tn(compared.waiting, "{n} photo is not here yet, and not compared.", "{n} photos are not here yet, and not compared."),
       compared.undecided && tn(compared.undecided, "{n} pair looks alike, but both photos stay.", "{n} pairs look alike, but both photos stay."),
       compared.undecided && t("An original cannot be read here, one is an edit, or each has what the other lacks."),
@@ -129,7 +140,8 @@ export async function show(root, context) {
     const loaded = await runReading(api, "duplicates", { limit: limit + wanted.size }, signal);
     if (number !== loads) return;
     answer = loaded;
-    groups = loaded.groups.map((/** @type {string[]} */ names) => loaded.images.splice(0, names.length));
+    const copies = loaded.images.map((image) => ({ ...image, album_ids: image.albums?.map(({ id }) => id) }));
+    groups = loaded.groups.map((/** @type {string[]} */ names) => copies.splice(0, names.length));
     await draw();
   }
 
@@ -139,7 +151,7 @@ export async function show(root, context) {
   const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Duplicates")), summary), all);
   root.append(h("div", { class: "page duplicates" }, head, none, list, h("div", { class: "row" }, more, again)));
   await load();
-  keepCurrent(load, (notice) => isAbout(notice, context) && !/^(chat|peer-|stage-)/.test(notice.kind), signal);
+  keepCurrent(load, (notice) => (api.isAll || isAbout(notice, context)) && !/^(chat|peer-|stage-)/.test(notice.kind), signal);
   address.navigate(parts);
   return { navigate: (/** @type {string[]} */ parts) => address.navigate(parts) };
 }

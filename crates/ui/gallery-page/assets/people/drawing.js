@@ -5,6 +5,7 @@ import { change } from "../core/feedback.js";
 import { formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { clean } from "../core/text.js";
+import { changeDetail, whoSees } from "../viewer/talk.js";
 import { personField, seenByAll } from "./ask.js";
 import { peopleStyle, place, turned } from "./face.js";
 
@@ -43,7 +44,8 @@ export function listenToDrags(frame, onBox) {
 }
 
 /** @param {import("../viewer/talk.js").Subject} subject @param {number} turn */
-export async function nameWithBox({ api, image, album_ids, reload }, turn) {
+export async function nameWithBox(subject, turn) {
+  const { api, image, album_ids, reload } = subject;
   const { hash, name } = image();
   const [{ people }] = await Promise.all([api.run("people-in", {}, [{ hash, name }]), peopleStyle()]);
   const known = people.map(({ name, face }) => face.box && place(h("span", { class: "face-box" }, h("bdi", null, clean(name))), turned(face.box, turn)));
@@ -61,9 +63,9 @@ export async function nameWithBox({ api, image, album_ids, reload }, turn) {
   });
   const asked = formDialog({
     title: t("Name a person"),
-    fields: [frame, h("p", null, t("Draw a box around the face, or only type the name.")), personField(api), seenByAll()],
+    fields: [frame, h("p", null, t("Draw a box around the face, or only type the name.")), personField(api), whoSees(subject) || seenByAll()],
     yes: t("Save"),
-    submit: async ({ person }) => ({ ...(await api.run("name-person", { person, box }, [{ hash, name }])), person }),
+    submit: async ({ person }) => ({ ...(await changeDetail(subject, "name-person", { person, box })), person }),
   });
   if (matchMedia("(hover: none)").matches) frame.focus();
   const answer = await asked;

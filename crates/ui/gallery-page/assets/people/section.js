@@ -4,8 +4,7 @@ import { h, icon } from "../core/dom.js";
 import { showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { clean } from "../core/text.js";
-import { isMember } from "../viewer/image.js";
-import { redrawer, write } from "../viewer/talk.js";
+import { describe, mayDescribe, redrawer } from "../viewer/talk.js";
 import { addressOfPeople } from "./address.js";
 
 /** @param {import("../viewer/talk.js").Subject} subject @returns {import("../viewer/talk.js").Section} */
@@ -15,10 +14,10 @@ export function peopleSection(subject) {
   return {
     element,
     show({ image: { people = [], turn = 0 } }) {
-      const mayWrite = isMember(subject.me, "contributor");
+      const mayWrite = mayDescribe(subject);
       const chip = (/** @type {string} */ person) => {
         const name = clean(person);
-        const click = () => write(subject, "unname-person", { person }, t("Took the name {name} off", { name }));
+        const click = () => describe(subject, "unname-person", { person }, t("Took the name {name} off", { name }));
         const label = subject.me.guest ? h("bdi", null, name) : h("a", { href: addressOfPeople(subject.api, person), dir: "auto" }, name);
         const remove = mayWrite && h("button", { type: "button", "aria-label": t("This is not {name}", { name }), on: { click } }, icon("close"));
         return h("li", { class: "chip" }, icon("person"), label, remove);

@@ -4,7 +4,7 @@ import { confirm } from "../core/dialogs.js";
 import { progress, showError } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { go } from "../core/router.js";
-import { stageAddress } from "./state.js";
+import { photoName, stageAddress } from "./state.js";
 
 /**
  * Opens the stage with this image, and goes there. What would change something for the others is asked first.
@@ -21,7 +21,7 @@ export async function putOnStage({ api, image }) {
     if (stage.hash !== picture.hash) {
       const isFilm = details.image.media?.startsWith("video/");
       if (isFilm && !(await askAboutClip())) return false;
-      if (stage.image && !(await askAboutClosing(stage.image))) return false;
+      if (stage.image && !(await askAboutClosing(photoName(stage)))) return false;
       if (stage.image) await api.run("stage", { act: "close" });
       bar = progress(isFilm ? t("Making a clip of the video") : t("Edit together"));
       await api.run("stage", { act: { open: { name: details.image.name } } });

@@ -19,6 +19,7 @@ import { isAlgorithm } from "../editor/names.js";
 
 /**
  * @typedef {object} Stage The answer of `api/stage`.
+ * @property {Record<string, string>} [photos] For each named picture that is an edit: the name of its photo.
  * @property {string | null} image The name of the photo; null while no stage is open.
  * @property {string | null} hash
  * @property {string | null} performer Who may propose.
@@ -77,3 +78,6 @@ export function keptVersion({ style, result, versions = [] }) {
   const hasName = (version) => version.name === result;
   return candidates.find(hasName) ?? candidates.at(-1) ?? versions.find(hasName);
 }
+
+/** The name of the photo on the stage. The file of an edit is named after its recipe. @param {Pick<Stage, "image" | "photos">} stage */
+export const photoName = ({ image, photos }) => (image ? photos?.[image] ?? image : "");

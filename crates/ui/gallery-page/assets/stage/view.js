@@ -20,7 +20,7 @@ import { Thumbnails } from "../editor/pictures.js";
 import { eventList } from "./events.js";
 import { proposalList } from "./proposals.js";
 import { Proposer } from "./proposer.js";
-import { AS_IT_IS, ballotsOf, isStageNews, keptVersion, recipesOf } from "./state.js";
+import { AS_IT_IS, ballotsOf, isStageNews, keptVersion, photoName, recipesOf } from "./state.js";
 import { winnerPicture } from "./winner.js";
 import { stageWords } from "./words.js";
 
@@ -131,9 +131,10 @@ const unlessMissing = (error) => (error.code === "not_found" ? null : Promise.re
  * @param {Stage} stage
  * @param {import("./proposer.js").Act} act
  */
-function noPhoto(api, { image, next_picture: next }, act) {
+function noPhoto(api, stage, act) {
+  const { image, next_picture: next } = stage;
   const state = image
-    ? { title: t("{name} is not in the album", { name: image }), text: t("It was removed, or has not reached this computer yet.") }
+    ? { title: t("{name} is not in the album", { name: photoName(stage) }), text: t("It was removed, or has not reached this computer yet.") }
     : { title: t("Nothing is being edited together"), text: t("Open a photo and choose “Edit together”. Everybody who is here can then suggest looks for it, and vote.") };
   const back = button({ label: t("Back to the photos"), kind: "primary", onClick: () => go(`#/album/${api.id}`) });
   const close = !!image && button({ label: t("End the editing"), onClick: () => act("close") });
@@ -189,6 +190,7 @@ function openStage(scene, me, act, proposer) {
     if (await act("close")) go(`#/album/${api.id}`);
   }
 
+  const name = h("bdi");
   const people = h("ul", { class: "stage-people", "aria-label": t("Who is here") });
   const [title, text] = [h("h2", { tabindex: -1 }), h("p", { class: "muted" })];
   const start = h("p", { class: "muted", hidden: true }, t("It starts from the edit that the album shows. What is cropped or hidden stays so."));
@@ -200,7 +202,7 @@ function openStage(scene, me, act, proposer) {
     "header",
     { class: "stage-head" },
     button({ label: t("Back to the photos"), icon: "back", iconOnly: true, kind: "plain", onClick: () => go(`#/album/${api.id}`) }),
-    h("h1", null, h("small", { class: "muted" }, t("Edit together"), " "), h("bdi", null, photo.name)),
+    h("h1", null, h("small", { class: "muted" }, t("Edit together"), " "), name),
     people,
   );
   const call = h("div", { class: "stage-call" }, h("div", { role: "status" }, title, text, start), h("div", { class: "row" }, clock, keepButton, proposeButton));
@@ -236,6 +238,7 @@ function openStage(scene, me, act, proposer) {
     proposeButton.classList.toggle("primary", keepButton.hidden && !isVoting);
     showPeople(people, here, isVoting ? ballotsOf(stage) : new Map());
     winner.element.hidden = isVoting;
+    fill(name, photoName(stage));
     winner.show(stage);
     proposals.show(stage, mayAct);
     events.show(stage);

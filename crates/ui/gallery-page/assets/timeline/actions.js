@@ -1,9 +1,9 @@
 // What can be done with one photo or many. Every list and the viewer offer the same, because each action names its photos,
 // and the node finds their albums.
 
-import { changePhotos, changedAlbums, holdersOf, mayEditIn, withAlbums } from "../all/albums.js";
+import { changePhotos, holdersOf, mayEditIn, withAlbums } from "../all/albums.js";
+import { audienceNote } from "../all/audience.js";
 import { undecidedText } from "../core/api.js";
-import { h } from "../core/dom.js";
 import { change, showError, toast, withProgress } from "../core/feedback.js";
 import { t, tn } from "../core/language.js";
 import { recall, remember } from "../core/memory.js";
@@ -45,7 +45,7 @@ export function actionsFor(targets) {
 
   const isOne = images.length === 1;
   const albums = images.map((image) => holdersOf(targets, image));
-  const mayChange = albums.some(([own]) => mayEditIn(own));
+  const mayEdit = albums.some(([own]) => mayEditIn(own));
   const mayCorrect = albums.some((holders) => holders.some(mayEditIn));
   const isInOneAlbum = albums.every((holders) => holders.length === 1);
   const mayRemove = mayCorrect && images.some((image) => !image.is_protected);
@@ -56,13 +56,13 @@ export function actionsFor(targets) {
     [images.some(isStill), "download-jpeg", t("Download as JPEG…"), "download", () => downloadJpegs(targets)],
     [images.some((image) => image.beneath), "download-stack", isOne ? t("Download all its files") : t("Download all their files"), "stack", () => download(targets, { stacks: true })],
     [mayCorrect, "link", t("Share…"), "link", () => share(targets)],
-    [mayChange, "person", t("Name a person"), "person", () => namePerson(targets)],
-    [mayChange, "tag", t("Tag"), "tag", () => tag(targets)],
+    [mayCorrect, "person", t("Name a person"), "person", () => namePerson(targets)],
+    [mayCorrect, "tag", t("Tag"), "tag", () => tag(targets)],
     [mayCorrect, "date", t("Change the date"), "calendar", () => setDate(targets)],
     [mayCorrect, "place", t("Set the place"), "place", () => setPlace(targets)],
     [mayCorrect, "turn", t("Turn right"), "turn", () => turn(targets, 1)],
     [mayCorrect, "turn-left", t("Turn left"), "turn-left", () => turn(targets, 3)],
-    [mayChange && images.some(isStill), "filter", t("Apply a filter"), "filter", () => filter(targets)],
+    [mayEdit && images.some(isStill), "filter", t("Apply a filter"), "filter", () => filter(targets)],
     [mayRate(targets), "copy", t("Add to an album"), "albums", () => copy(targets)],
     // A photo that other albums have too would seem to stay.
     [mayRemove && isInOneAlbum, "move", t("Move to another album"), "move", async () => (await import("./copying.js")).move(targets)],
@@ -147,13 +147,14 @@ const setCover = (api, images) => change(api, api.run("set-cover", {}, images), 
 
 /**
  * Among all photos a form says into which albums its words go, since their members will read them. They go into no others.
- * @param {Targets} targets @param {"name-person" | "tag" | "set-place"} command
+ * @param {Targets} targets @param {"name-person" | "tag" | "set-date" | "set-place"} command
  */
 async function whereWordsGo(targets, command) {
   if (!targets.images[0].album_ids) return { note: false };
 
   const plan = await changePhotos(targets, command, { dry_run: true });
-  return { note: h("p", { class: "muted" }, t("This goes into {albums}.", { albums: changedAlbums(plan) })), albums: plan.albums.map(({ id }) => id) };
+  const albums = plan.albums.filter((album) => !album.is_read_only).map(({ id }) => id);
+  return { note: audienceNote(targets.me, albums), albums };
 }
 
 /** @param {Targets} targets */
@@ -179,10 +180,10 @@ async function tag(targets) {
 
 /** @param {Targets} targets */
 async function setDate(targets) {
-  const { askDate } = await import("./questions.js");
+  const [{ askDate }, { note, albums }] = await Promise.all([import("./questions.js"), whereWordsGo(targets, "set-date")]);
   const { api, images } = targets;
 
-  const answer = await askDate(named(images), images[0].taken ?? null, (fields) => changePhotos(targets, "set-date", fields));
+  const answer = await askDate(named(images), images[0].taken ?? null, note, (fields) => changePhotos(targets, "set-date", { ...fields, albums }));
   return answer && change(api, answer, ({ done, first_name: name, undated = [] }) => {
     if (undated.length) return withAlbums(tn(undated.length, "Changed the dates, but not of {n} photo without one", "Changed the dates, but not of {n} photos without one"), answer);
     return done ? withAlbums(tn(done, "Changed the date of {name}", "Changed the date of {n} photos", { name }), answer) : t("The date was so already");
@@ -206,7 +207,7 @@ async function filter({ api, images: chosen }) {
   const [{ chooseRecipe }, { offerRecipe }] = await Promise.all([import("../editor/choose.js"), import("../all/edits.js")]);
   const images = chosen.filter(isStill);
 
-  const yes = tn(images.length, "Add the version", "Add {n} versions");
+  const yes = tn(images.length, "Edit the photo", "Edit {n} photos");
   const recipe = await chooseRecipe({ api: api.of(images[0]), image: asShown(images[0]), title: `${t("Apply a filter")} · ${named(images)}`, yes });
   if (!recipe) return;
 
@@ -216,11 +217,11 @@ async function filter({ api, images: chosen }) {
   const { images: versions = [], already = [], unchanged = [] } = answer;
   const madeCount = versions.length - already.length;
   const parts = [
-    madeCount && tn(madeCount, "Made {n} version", "Made {n} versions"),
-    already.length && tn(already.length, "{n} version was there already", "{n} versions were there already"),
+    madeCount && tn(madeCount, "Edited {n} photo", "Edited {n} photos"),
+    already.length && tn(already.length, "{n} photo had this edit already", "{n} photos had this edit already"),
     unchanged.length && tn(unchanged.length, "{n} photo needs no change", "{n} photos need no change"),
   ];
-  return change(api, answer, parts.filter(Boolean).join(" · "), await offerRecipe({ api, images }, recipe).catch(() => null));
+  return change(api, answer, parts.filter(Boolean).join(" · ") || tn(images.length, "Edited {n} photo", "Edited {n} photos"), await offerRecipe({ api, images }, recipe).catch(() => null));
 }
 
 /** @param {Targets} targets */

@@ -42,10 +42,10 @@ export function askTag(api, what, note, submit) {
 
 /**
  * @template Answer
- * @param {string} what @param {string | null} taken
+ * @param {string} what @param {string | null} taken @param {import("../core/dom.js").Child} note
  * @param {(fields: object) => Promise<Answer>} submit Gets the fields of `set-date`.
  */
-export function askDate(what, taken, submit) {
+export function askDate(what, taken, note, submit) {
   const date = h("input", { type: "date", required: true, min: "1000-01-01", max: "9999-12-31", value: taken?.slice(0, 10) ?? "" });
   const time = h("input", { type: "time" });
   const shift = h("input", { placeholder: "-7h", autocomplete: "off", autocapitalize: "off" });
@@ -58,6 +58,7 @@ export function askDate(what, taken, submit) {
       field(t("Day"), date),
       field(t("Time"), time, t("Left empty, each photo keeps its time of day.")),
       field(t("Or shift by"), shift, t("For a camera whose clock was wrong: -7h, 30m, 1d 2h, 2mo, -1y.")),
+      note,
     ],
     yes: t("Change"),
     other: { label: t("As in the file"), needsFields: false },

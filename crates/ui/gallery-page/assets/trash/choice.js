@@ -22,11 +22,12 @@ function removalsOf(photos, count) {
 }
 
 /**
- * Puts each photo back into the albums that it has left last.
- * @param {import("../core/types.js").Api} api @param {Photo[]} images
+ * Puts each photo back into the albums that it has left last. From the trash of one album it returns to that album alone.
+ * @param {import("../core/types.js").Api} api @param {Photo[]} photos
  */
-function restore(api, images) {
-  const work = changePhotos({ api, images }, "restore", { stacks: true, removals: removalsOf(images, 1) });
+function restore(api, photos) {
+  const images = photos.map(({ hash, name }) => ({ hash, name }));
+  const work = changePhotos({ api, images }, "restore", { stacks: true, removals: removalsOf(photos, 1) });
   return change(allAlbums, work, ({ done, without_copy: lacking = [] }) => withoutCopyText(lacking) || tn(done, "Restored {n} photo", "Restored {n} photos"));
 }
 
@@ -60,7 +61,8 @@ export function choiceBar(api, grids, reload, signal) {
     fill(count, tParts("{count} chosen", { count: h("b", null, number(length)) }).map((part) => (part instanceof Node ? part : h("span", null, part))));
   }
 
-  function chooseAll() {
+  async function chooseAll() {
+    if (grids[0].wantAll()) await reload();
     grids[0].chooseAll(true);
     update();
   }

@@ -108,6 +108,11 @@ export function photoGrid({ only, moved, label, me, signal }, reload) {
     element: h("div", { class: "column trash-photos" }, grid, more),
     load,
     draw,
+    /** Has the next load fetch all photos. Returns whether some are lacking now. */
+    wantAll() {
+      wantedCount = Infinity;
+      return !more.hidden;
+    },
     clear: () => void (loaded = []),
     chosen: () => boxes().flatMap((box, index) => (box?.checked ? drawn[index] : [])),
     chooseAll: (/** @type {boolean} */ checked) => boxes().forEach((box) => box && (box.checked = checked)),

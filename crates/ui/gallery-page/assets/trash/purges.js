@@ -12,6 +12,13 @@ import { ago, listed } from "../core/text.js";
 
 /** @typedef {{user: string, label: string | null, state: string}} Device */
 /** @typedef {import("./view.js").TrashedAlbum} TrashedAlbum */
+/**
+ * @typedef {object} Row One deletion.
+ * @property {(import("../../replies.js").PurgeEntry & {album: TrashedAlbum})[]} parts One for each of its albums.
+ * @property {string} text
+ * @property {string} detail
+ * @property {boolean} mayCallBack
+ */
 
 const NAMES_SHOWN = 3;
 const IN_ALBUM_SHOWN = 20;
@@ -101,7 +108,7 @@ export async function deleteForGood(fields, photos, labels, remark) {
     versions > 0 && h("p", null, tn(versions, "That includes {n} edited version.", "That includes {n} edited versions.")),
     inAlbum.length > 0 && h("p", { class: "problem" }, alsoGoing),
     withWork.length > 0 && h("p", { class: "problem" }, t("Somebody worked on {names} without knowing of the removal.", { names: namesOf(withWork, IN_ALBUM_SHOWN) })),
-    h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can cancel the deletion.")),
+    question.last_copies < question.images.length && h("p", null, t("This computer deletes the files at once. The others hide them at once and delete them later; until then you can cancel the deletion.")),
     ...keptLines,
     ...question.also_in.map(({ album, images: shown }) =>
       problemLine(t("The album {album} still shows {names}.", { album, names: namesOf(shown.map((name) => ({ name }))) })),
@@ -109,7 +116,7 @@ export async function deleteForGood(fields, photos, labels, remark) {
     ...outOfReachTexts(question).map(problemLine),
     question.last_copies > 0 && h("p", { class: "problem" }, t("No other computer has {n} of them, so nothing can bring that back.", { n: question.last_copies })),
   ];
-  const title = tn(question.images.length, "Delete {n} photo permanently?", "Delete {n} photos permanently?");
+  const title = tn(question.images.length - versions || versions, "Delete {n} photo permanently?", "Delete {n} photos permanently?");
   if (!(await confirm({ title, text, yes: t("Delete permanently"), danger: true }))) return;
 
   // An album that has refused the question is asked again, so that the message says what is not deleted.
@@ -134,7 +141,7 @@ export function withoutCopyText(images) {
 /** @param {Device[]} devices */
 function stateOf(devices) {
   const waiting = devices.filter(({ state }) => state !== "deleted").map(({ user, label }) => machineName(user, label));
-  return waiting.length ? t("may still be on {computers}", { computers: listed(waiting) }) : t("gone from every computer");
+  return waiting.length ? t("may still be on {computers}", { computers: listed([...new Set(waiting)]) }) : t("gone from every computer");
 }
 
 /** @type {(user: string, me: import("../core/types.js").Me) => string} */
@@ -151,26 +158,38 @@ export function purgeList(me, onChange, signal) {
   const element = h("section", { class: "column", hidden: true }, h("h2", null, t("Deleted permanently")), outOfReach, list);
   let lastLoad = 0;
 
-  /** @param {{albumId: string, id: string, text: string, detail: string, mayCallBack: boolean}} purge */
-  const row = ({ albumId, id, text, detail, mayCallBack }) => {
-    const api = albumApi(albumId);
-    const onClick = () => change(api, api.run("call-back", { digits: id }), ({ restored }) => withoutCopyText(restored) || t("Deletion cancelled")).then(onChange);
+  /** @param {Row["parts"]} parts */
+  async function callBack(parts) {
+    const replies = [];
+    for (const { album, id } of parts) replies.push(await albumApi(album.id).run("call-back", { digits: id }));
+    return { restored: replies.flatMap(({ restored }) => restored), commands: replies.flatMap(({ commands }) => commands) };
+  }
+
+  /** @type {(parts: Row["parts"], isOnlyAlbum: boolean) => Row} The parts are those of one deletion. */
+  function rowOf(parts, isOnlyAlbum) {
+    const [{ user, at }] = parts;
+    const images = [...new Map(parts.flatMap((part) => part.images).map((image) => [image.hash, image])).values()];
+    const albums = listed(parts.map(({ album }) => album.name));
+    const detail = [!isOnlyAlbum && albums, `${byText(user, me)}, ${ago(at)}`, stateOf(parts.flatMap(({ devices }) => devices))];
+
+    const isUnderWay = parts.some(({ seconds_left: secondsLeft, devices }) => secondsLeft > 0 && devices.some(({ state }) => state !== "deleted"));
+    const mayCallBack = isUnderWay && parts.every(({ album }) => isAtLeast(album.card, user === me.user ? "contributor" : "curator"));
+    return { parts, text: namesOf(images), detail: detail.filter(Boolean).join(" · "), mayCallBack };
+  }
+
+  /** @param {Row} purge */
+  const row = ({ parts, text, detail, mayCallBack }) => {
+    const onClick = () => change(allAlbums, callBack(parts), ({ restored }) => withoutCopyText(restored) || t("Deletion cancelled")).then(onChange);
     const words = h("div", { class: "grows" }, h("p", null, text), h("small", { class: "muted" }, detail));
     return h("li", null, words, mayCallBack && button({ label: t("Cancel deletion"), onClick }));
   };
 
-  /** @type {(album: TrashedAlbum, reply: import("../core/types.js").Commands["purges"], isOnlyAlbum: boolean) => (Parameters<typeof row>[0] & {at: string})[]} */
-  function rowsOf(album, { purges, purged_edits: edits = [] }, isOnlyAlbum) {
-    return purges.map(({ id, user, at, images, seconds_left: secondsLeft, devices }) => {
-      const isUnderWay = secondsLeft > 0 && devices.some(({ state }) => state !== "deleted");
-      return {
-        albumId: album.id,
-        id,
-        at,
-        text: namesOf(images.map(({ hash, name }) => ({ name: edits.includes(hash) ? t("An edited photo") : name }))),
-        detail: [!isOnlyAlbum && album.name, `${byText(user, me)}, ${ago(at)}`, stateOf(devices)].filter(Boolean).join(" · "),
-        mayCallBack: isUnderWay && isAtLeast(album.card, user === me.user ? "contributor" : "curator"),
-      };
+  /** @type {(album: TrashedAlbum, reply: import("../core/types.js").Commands["purges"]) => Row["parts"]} */
+  function partsIn(album, { purges, purged_edits: edits = [] }) {
+    return purges.map((purge) => {
+      const photos = purge.images.filter(({ hash }) => !edits.includes(hash));
+      const images = photos.length > 0 ? photos : purge.images.map((image) => ({ ...image, name: t("An edited photo") }));
+      return { ...purge, images, album };
     });
   }
 
@@ -183,18 +202,19 @@ export function purgeList(me, onChange, signal) {
     asked.sort((one, other) => (other.last_purge ?? "").localeCompare(one.last_purge ?? ""));
     asked.splice(PURGES_SHOWN);
 
-    const rows = [];
+    const parts = [];
     const warnings = new Set();
     for (const album of asked) {
       const reply = await albumApi(album.id).run("purges", { limit: PURGES_SHOWN }, null, { signal });
       if (thisLoad !== lastLoad) return;
-      rows.push(...rowsOf(album, reply, isOnlyAlbum));
+      parts.push(...partsIn(album, reply));
       for (const warning of outOfReachTexts(reply)) warnings.add(warning);
     }
 
     fillList(outOfReach, [...warnings], problemLine);
     outOfReach.hidden = !warnings.size;
-    rows.sort((one, other) => other.at.localeCompare(one.at));
+    parts.sort((one, other) => other.at.localeCompare(one.at));
+    const rows = [...Map.groupBy(parts, ({ change, id }) => change ?? id).values()].map((together) => rowOf(together, isOnlyAlbum));
     fillList(list, rows, row);
     element.hidden = !rows.length;
   }

@@ -3,6 +3,7 @@
 import { albumApi } from "../core/api.js";
 import { ask } from "../core/dialogs.js";
 import { button, h, icon } from "../core/dom.js";
+import { shownName } from "../core/edit_names.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { ago, bytes, day, listed } from "../core/text.js";
@@ -127,7 +128,7 @@ export function factSection(subject, signal, onOverruled) {
       fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), dateSource)]),
       placed?.place && placeFact(albumOfPlace(), placed.place, sourceText(placed.place_from)),
       camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? t("Camera"), [camera.lens, exposure]),
-      fact("photo", image.name, [file, turned, image.damaged && t("The file is damaged")], isMember(me, "contributor") && renameButton),
+      fact("photo", shownName(image.name), [file, turned, image.damaged && t("The file is damaged")], isMember(me, "contributor") && renameButton),
       image.author && fact("invite", t("Added by {who}", { who: details.guest ?? nameOf(image.author) }), [image.added && ago(image.added), restored]),
       holders && safety(holders, me),
       ...(holders?.vaults ?? []).map(({ name, checked }) => fact("lock", t("Stored in {name}", { name }), [checked ? t("Checked {when}", { when: ago(checked) }) : t("Not checked yet")])),

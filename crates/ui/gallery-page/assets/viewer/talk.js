@@ -1,5 +1,7 @@
 // An image's caption, tags and comments, to read and to write. News change what is shown, never a field that is being typed in.
 
+import { changePhotos, holdersOf, mayEditIn } from "../all/albums.js";
+import { audienceNote } from "../all/audience.js";
 import { button, fill, h, icon } from "../core/dom.js";
 import { keepDraft } from "../core/drafts.js";
 import { change } from "../core/feedback.js";
@@ -23,7 +25,7 @@ import { isMember } from "./image.js";
 const keepDraftAbout = (field, purpose, { api, image }) => keepDraft(field, purpose, api.id, image().hash);
 
 /**
- * Runs a command on the image, and offers to undo it. Resolves to whether it worked.
+ * Runs a command on the image in one album, and offers to undo it. Resolves to whether it worked.
  * @param {Subject} subject
  * @param {keyof import("../core/types.js").Commands} command
  * @param {object} fields
@@ -32,6 +34,37 @@ const keepDraftAbout = (field, purpose, { api, image }) => keepDraft(field, purp
 export async function write({ api, image, reload }, command, fields, doneText) {
   const answer = await change(api, api.run(command, fields, [image()]), doneText);
   if (answer) await reload();
+  return Boolean(answer);
+}
+
+/** The albums that get a caption, a tag or a name for the photo. @param {Subject} subject */
+const describedIn = (subject) => (subject.me.guest ? [] : holdersOf(subject, subject).filter(mayEditIn).map(({ api }) => String(api.id)));
+
+/** @param {Subject} subject */
+export const mayDescribe = (subject) => describedIn(subject).length > 0;
+
+/** In Photos: the line that says who will see a caption, a tag or a name. @param {Subject} subject */
+export const whoSees = (subject) => Boolean(subject.album_ids) && mayDescribe(subject) && audienceNote(subject.me, describedIn(subject));
+
+/**
+ * Changes a detail of the photo in the albums that `whoSees` has named, and in no others.
+ * @type {(subject: Subject, command: "caption" | "tag" | "untag" | "name-person" | "unname-person", fields: object) => ReturnType<typeof changePhotos>}
+ */
+export function changeDetail(subject, command, fields) {
+  const photo = { ...subject.image(), album_ids: subject.album_ids };
+  return changePhotos({ api: subject.api, images: [photo] }, command, { ...fields, albums: describedIn(subject) });
+}
+
+/**
+ * As `write`, for a detail of the photo.
+ * @param {Subject} subject
+ * @param {Parameters<typeof changeDetail>[1]} command
+ * @param {object} fields
+ * @param {string} doneText
+ */
+export async function describe(subject, command, fields, doneText) {
+  const answer = await change(subject.api, changeDetail(subject, command, fields), doneText);
+  if (answer) await subject.reload();
   return Boolean(answer);
 }
 
@@ -82,7 +115,7 @@ export function captionSection(subject) {
     if (typed === before) return;
     base = typed;
     const fields = typed ? { words: [typed] } : { clear: true };
-    if (await write(subject, "caption", fields, typed ? t("Caption saved") : t("Caption removed"))) return;
+    if (await describe(subject, "caption", fields, typed ? t("Caption saved") : t("Caption removed"))) return;
     base = before;
     setDraft(field.value);
   }
@@ -90,10 +123,10 @@ export function captionSection(subject) {
   field.addEventListener("change", save);
   field.hidden = true;
   return {
-    element: h("div", { class: "viewer-caption-field" }, field, text),
+    element: h("div", { class: "viewer-caption-field" }, field, text, whoSees(subject)),
     save,
     show({ image }) {
-      field.hidden = !isMember(subject.me, "contributor");
+      field.hidden = !mayDescribe(subject);
       text.hidden = !field.hidden || !image.caption;
       const caption = clean(image.caption ?? "");
       text.textContent = caption;
@@ -127,21 +160,24 @@ export function tagSection(subject) {
     event.preventDefault();
     const word = field.value.trim();
     setDraft((field.value = ""));
-    if (word && !(await write(subject, "tag", { word }, t("Tagged “{word}”", { word })))) setDraft((field.value ||= word));
+    if (word && !(await describe(subject, "tag", { word }, t("Tagged “{word}”", { word })))) setDraft((field.value ||= word));
   }
 
   /** @param {string} word */
   function removeButton(word) {
-    const click = () => write(subject, "untag", { word }, t("Removed the tag “{word}”", { word }));
+    const click = () => describe(subject, "untag", { word }, t("Removed the tag “{word}”", { word }));
     return h("button", { type: "button", "aria-label": t("Remove the tag {word}", { word }), on: { click } }, icon("close"));
   }
 
-  field.addEventListener("focus", offerKnown, { once: true });
   const form = h("form", { hidden: true, on: { submit } }, field, known);
+  const element = h("div", { class: "viewer-tags" }, list, form);
+  field.addEventListener("focus", offerKnown, { once: true });
+  // The caption's line may be out of sight.
+  field.addEventListener("focus", () => element.append(whoSees(subject) || ""), { once: true });
   return {
-    element: h("div", { class: "viewer-tags" }, list, form),
+    element,
     show({ image: { tags = [] } }) {
-      const mayWrite = isMember(subject.me, "contributor");
+      const mayWrite = mayDescribe(subject);
       form.hidden = !mayWrite;
       redraw([tags, mayWrite], () => tags.map((tag) => h("li", { class: "chip" }, h("bdi", null, tag), mayWrite && removeButton(tag))));
     },
@@ -150,7 +186,7 @@ export function tagSection(subject) {
 
 /**
  * @param {Subject} subject
- * @param {{album: string, members: string, captionMark: string, hasOwnCaption: boolean}} [audience] Names the conversation, where a photo has several.
+ * @param {{album: string, members: string}} [audience] Names the conversation, where a photo has several.
  * @returns {Section & {field: HTMLElement}}
  */
 export function commentSection(subject, audience) {
@@ -203,17 +239,14 @@ export function commentSection(subject, audience) {
 
   const sendButton = button({ label: t("Send"), icon: "send", kind: "primary", iconOnly: true, onClick: send });
   const form = h("div", { class: "viewer-reply", hidden: !isMember(me, "viewer") }, field, sendButton);
-  const caption = h("p", { class: "viewer-text", dir: "auto", hidden: true });
   const heading = audience
-    ? [h("h3", null, t("Comments in {album}", { album: audience.album })), h("p", { class: "muted viewer-audience" }, icon("members"), audience.members), caption]
+    ? [h("h3", null, t("Comments in {album}", { album: audience.album })), h("p", { class: "muted viewer-audience" }, icon("members"), audience.members)]
     : h("h3", null, t("Comments"));
   const element = h("section", { hidden: form.hidden, "aria-label": audience && t("Comments in {album}", { album: audience.album }) }, heading, list, form);
   return {
     element,
     field,
-    show({ image: { comments = [], caption: text } }) {
-      caption.hidden = !(audience?.hasOwnCaption && text);
-      caption.textContent = [t("Caption there: {text}", { text: clean(text ?? "") }), audience?.captionMark].filter(Boolean).join(" · ");
+    show({ image: { comments = [] } }) {
       form.hidden = !isMember(me, "viewer");
       element.hidden = form.hidden && !comments.length;
       redraw([comments, me.role], () => {

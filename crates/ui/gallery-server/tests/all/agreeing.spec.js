@@ -1,4 +1,4 @@
-// Photos never contradicts an album: two members correct, hide, rate and add photos at random, and a plain model says what each
+// Photos never contradicts an album: two members correct, describe, hide, rate and add photos at random, and a plain model says what each
 // album and each member's Photos must show. SEED and STEPS choose another run.
 import { Album } from "../harness/albums.js";
 import { expect, test } from "../harness/index.js";
@@ -18,6 +18,8 @@ import { nextNumber } from "../harness/world.js";
  * @property {number} takenStep The same for the date.
  * @property {boolean} isHidden
  * @property {string | null} caption
+ * @property {number} captionStep
+ * @property {string[]} tags
  * @property {Set<Member>} hearts
  */
 
@@ -42,22 +44,32 @@ function pick(choices) {
 /** A person's copies of a photo, the oldest first. @type {(person: Person, name: string) => Copy[]} */
 const copiesOf = ({ albums }, name) => albums.flatMap(({ copies }) => copies.get(name) ?? []).sort((one, other) => one.addedStep - other.addedStep);
 
-/** @type {(person: Person, name: string, key: "turnStep" | "takenStep") => Copy} */
+/** @type {(person: Person, name: string, key: "turnStep" | "takenStep" | "captionStep") => Copy} */
 const newestCopy = (person, name, key) => copiesOf(person, name).reduce((last, copy) => (copy[key] > last[key] ? copy : last));
 
-/** What a person's Photos shows. @type {(person: Person, name: string) => {turn: number, taken: string, hasHeart: boolean, isHidden: boolean}} */
+/** What a person's Photos shows. @type {(person: Person, name: string) => {turn: number, taken: string, caption: string | null, hasHeart: boolean, isHidden: boolean}} */
 function inPhotos(person, name) {
   const hasHeart = copiesOf(person, name).some(({ hearts }) => hearts.has(person.member));
   const isHidden = copiesOf(person, name).some((copy) => copy.isHidden);
-  return { turn: newestCopy(person, name, "turnStep").turn, taken: newestCopy(person, name, "takenStep").taken, hasHeart, isHidden };
+  const { caption } = newestCopy(person, name, "captionStep");
+  return { turn: newestCopy(person, name, "turnStep").turn, taken: newestCopy(person, name, "takenStep").taken, caption, hasHeart, isHidden };
 }
 
+/** @type {(copies: Copy[]) => string[]} */
+const tagsOf = (copies) => [...new Set(copies.flatMap(({ tags }) => tags))].sort();
+
+/** The copies that a move is about. @type {(move: Move) => Copy[]} */
+const reached = ({ person, album, name }) => (album ? [album.copies.get(name)] : copiesOf(person, name));
+
 /** What an album has after a person has copied a photo there. @type {(move: Move, source: Copy, to: ModelAlbum) => Copy} */
-function copied({ person, name, step }, source, to) {
-  const { turn, turnStep } = newestCopy(person, name, "turnStep");
-  const { taken, takenStep } = newestCopy(person, name, "takenStep");
+function copied(move, source, to) {
+  const copies = reached(move);
+  const newest = (key) => copies.reduce((last, copy) => (copy[key] > last[key] ? copy : last));
+  const [{ turn, turnStep }, { taken, takenStep }, { caption, captionStep }] = ["turnStep", "takenStep", "captionStep"].map(newest);
+
   const hearts = new Set([...source.hearts].filter((member) => to.members.includes(member)));
-  return { ...source, turn, turnStep, taken, takenStep, hearts, addedStep: step };
+  if (copies.some((copy) => copy.hearts.has(move.person.member))) hearts.add(move.person.member);
+  return { ...source, turn, turnStep, taken, takenStep, caption, captionStep, tags: tagsOf(copies), hearts, addedStep: move.step };
 }
 
 /** @type {(move: Move) => {turn: number, taken: string, hasHeart: boolean}} */
@@ -94,7 +106,7 @@ const MOVES = {
     const page = await inViewer(move, "Change…", "Turn right");
     await expect(page.getByText(`Turned ${move.name}`)).toBeVisible();
 
-    for (const copy of copiesOf(move.person, move.name)) Object.assign(copy, { turn, turnStep: move.step });
+    for (const copy of reached(move)) Object.assign(copy, { turn, turnStep: move.step });
   },
 
   async shift(move) {
@@ -104,7 +116,7 @@ const MOVES = {
     await page.keyboard.press("Enter");
     await expect(page.getByText(`Changed the date of ${move.name}`)).toBeVisible();
 
-    for (const copy of copiesOf(move.person, move.name)) Object.assign(copy, { taken, takenStep: move.step });
+    for (const copy of reached(move)) Object.assign(copy, { taken, takenStep: move.step });
   },
 
   async heart(move) {
@@ -114,8 +126,29 @@ const MOVES = {
     await page.getByRole("button", { name: "Favourite" }).press("Enter");
     await expect(page.getByText(hasHeart ? "is no longer a favourite" : "is a favourite")).toBeVisible();
 
-    const copies = move.album && !hasHeart ? [move.album.copies.get(move.name)] : copiesOf(move.person, move.name);
-    for (const { hearts } of copies) hearts[hasHeart ? "delete" : "add"](member);
+    for (const { hearts } of reached(move)) hearts[hasHeart ? "delete" : "add"](member);
+  },
+
+  async describe(move) {
+    const { person, name, step } = move;
+    const page = await inViewer(move);
+    await page.keyboard.press("i");
+    const details = page.getByRole("complementary", { name: "Details" });
+    await expect(details.getByLabel("Caption")).toHaveValue(inSight(move).caption ?? "");
+    await expect(details.getByRole("list", { name: "Tags" }).getByRole("listitem")).toHaveText(tagsOf(reached(move)));
+
+    const holders = move.album ? [] : person.albums.filter(({ copies }) => copies.has(name));
+    for (const album of holders) await expect(details.getByText("This goes into")).toContainText(album.name);
+
+    const [caption, tag] = [`Caption ${step}`, `tag${step}`];
+    await details.getByLabel("Caption").fill(caption);
+    await page.keyboard.press("Enter");
+    await expect(page.getByText("Caption saved")).toBeVisible();
+    await details.getByLabel("Add a tag").fill(tag);
+    await page.keyboard.press("Enter");
+    await expect(page.getByText(`Tagged “${tag}”`)).toBeVisible();
+
+    for (const copy of reached(move)) Object.assign(copy, { caption, captionStep: step, tags: [...copy.tags, tag] });
   },
 
   async add(move) {
@@ -178,7 +211,7 @@ const MOVES = {
   async captionInShell({ person, album, name, step }) {
     const caption = `Only for ${album.name}, ${step}`;
     await album.run(person.member, "caption", name, caption);
-    album.copies.get(name).caption = caption;
+    Object.assign(album.copies.get(name), { caption, captionStep: step });
   },
 
   async hideInShell({ person, album, name }) {
@@ -203,8 +236,12 @@ async function check(person) {
 
   const photos = await load("all");
   const names = NAMES.filter((name) => copiesOf(person, name).length > 0);
-  const found = byName(photos, ({ turn, taken, shows }, hasHeart) => ({ turn: (shows ?? { turn }).turn, taken, hasHeart, isHidden: Boolean(shows) }));
+  const found = byName(photos, ({ turn, taken, shows, caption }, hasHeart) => ({ turn: (shows ?? { turn }).turn, taken, caption: caption ?? null, hasHeart, isHidden: Boolean(shows) }));
   expect(found, `Photos of ${person.member.name}`).toEqual(Object.fromEntries(names.map((name) => [name, inPhotos(person, name)])));
+
+  const { albums: cards } = await person.page.evaluate(async (url) => (await fetch(url)).json(), `${person.address}api/home`);
+  const counts = Object.fromEntries(cards.map(({ name, count }) => [name, count]));
+  expect([photos.total, counts]).toEqual([names.length, Object.fromEntries(person.albums.map(({ name, copies }) => [name, copies.size]))]);
 
   const dates = photos.tiles.map(({ taken }) => taken);
   expect(dates, "the newest come first").toEqual(dates.toSorted().reverse());
@@ -226,7 +263,7 @@ test("amid random corrections, boxes, hearts and copies, each album and Photos s
   await camera.run(ann, "copy-image", ...NAMES.slice(1), "--to", family.id);
   await family.sync();
 
-  const untouched = { turn: 0, taken: TAKEN, turnStep: 0, takenStep: 0, isHidden: false, caption: null };
+  const untouched = { turn: 0, taken: TAKEN, turnStep: 0, takenStep: 0, isHidden: false, caption: null, captionStep: 0, tags: [] };
   const copiesNamed = (names, addedStep) => new Map(names.map((name) => [name, { ...untouched, addedStep, hearts: new Set() }]));
   [camera.copies, family.copies, club.copies] = [copiesNamed(NAMES, -1), copiesNamed(NAMES.slice(1), 0), new Map()];
 

@@ -1,4 +1,10 @@
 // A change in Photos is one change, in whichever albums the photos are by then. And a list offers and shows only what is so.
+import { execFile } from "node:child_process";
+import { mkdtemp, rm } from "node:fs/promises";
+import { tmpdir } from "node:os";
+import { join } from "node:path";
+import { promisify } from "node:util";
+
 import { Album } from "../harness/albums.js";
 import { expect, fromAlbumMenu, test as base } from "../harness/index.js";
 import { Member } from "../harness/members.js";
@@ -188,4 +194,63 @@ test("a contributor is offered the trash only for their own photos @desktop", as
   await expect(page.getByText(/^Moved d\.jpg to the trash · Not done: a\.jpg/)).toBeVisible();
   await page.close();
   await own.discard();
+});
+
+test("the trash of one album restores to it alone, and a deletion from two albums is one question and one row @desktop", async ({ page, open, library }) => {
+  const { user, camera, inBoth } = library;
+  await camera.run(user, "remove-image", "a.jpg", "--all-albums");
+  await open(user, `#/album/${camera.id}/trash`);
+  await press(page, "Choose all");
+  await press(page, "Restore");
+  await inBoth().toEqual(["abc", ""]);
+
+  await press(page, "Undo");
+  await inBoth().toEqual(["bc", ""]);
+  await open(user, "#/trash");
+  await press(page, "Choose all");
+  await press(page, "Delete permanently");
+  const question = page.getByRole("dialog", { name: "Delete 1 photo permanently?" });
+  await expect(question).toContainText("you can cancel the deletion");
+  await expect(question).not.toContainText("nothing can bring that back");
+  await question.getByRole("button", { name: "Delete permanently" }).click();
+
+  const rows = page.locator(".purges li");
+  await expect(rows).toHaveCount(1);
+  await expect(rows).toContainText(/Camera and Family|Family and Camera/);
+  await press(page, "Cancel deletion");
+  await expect(rows).toHaveCount(0);
+});
+
+test("Choose all in the trash means those that are not loaded too @desktop", async ({ page, open }) => {
+  const user = await Member.named(`fern${nextNumber()}`);
+  const album = await Album.make(user, { name: "Camera", photos: 125 });
+  await album.run(user, "remove-image", "*.jpg", "--yes");
+
+  await open(user, "#/trash");
+  await press(page, "Choose all");
+  await expect(page.getByText("125 chosen")).toBeVisible();
+  await press(page, "Restore");
+  await expect(page.getByText("Restored 125 photos")).toBeVisible();
+  await page.close();
+  await user.stop("SIGKILL");
+});
+
+test("Photos finds a smaller copy in another album, and that album gets the best one after a question @desktop", async ({ page, open, library }) => {
+  const { user, camera, family, inBoth } = library;
+  const folder = await mkdtemp(join(tmpdir(), "smaller-"));
+  await camera.run(user, "save", "b.jpg", join(folder, "b.jpg"));
+  await promisify(execFile)("convert", [join(folder, "b.jpg"), "-resize", "70%", "-strip", join(folder, "x.jpg")]);
+  await family.run(user, "add-image", join(folder, "x.jpg"));
+  await rm(folder, { recursive: true });
+
+  await open(user, "#/all");
+  await fromAlbumMenu(page, "Duplicates");
+  await page.getByRole("listitem", { name: "Copies of b.jpg" }).getByRole("button", { name: "Keep the best" }).click();
+  await expect(page.getByRole("dialog")).toContainText("This goes into Family (bob)");
+  await press(page, "Replace the copies");
+  await inBoth().toEqual(["abc", "ab"]);
+  expect((await family.run(user, "comments", "b.jpg")).comments).toEqual([]);
+
+  await press(page, "Undo");
+  await inBoth().toEqual(["abc", "ax"]);
 });

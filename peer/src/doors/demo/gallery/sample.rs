@@ -155,12 +155,22 @@ fn remarks(names: &[String]) -> Vec<(usize, Request)> {
             let (word, names) = (photo.tag.into(), vec![name.clone()]);
             requests.push((
                 photo.added_by,
-                Tag { word, names, select: select(), stacks }.in_current_album().into(),
+                Tag { word, names, albums: Default::default(), select: select(), stacks }
+                    .in_current_album()
+                    .into(),
             ));
         }
         if !photo.caption.is_empty() {
             let words = vec![name.clone(), photo.caption.into()];
-            let caption = Caption { words, clear: false, select: select(), stacks }.in_current_album();
+            let caption = Caption {
+                words,
+                clear: false,
+                albums: Default::default(),
+                replaces_unasked: true,
+                select: select(),
+                stacks,
+            }
+            .in_current_album();
             requests.push((photo.added_by, caption.into()));
         }
         let ratings = photo.stars.into_iter().enumerate().filter(|(_, stars)| *stars > 0);

@@ -1,11 +1,11 @@
-//! Applies the flags that select images to several albums. A file is selected if it matches all flags in one of them. But its date
-//! and its stars are those that it has among all.
+//! Applies the flags that select images to several albums. A file has the details that it has among all of them, so its tag may be of
+//! one album, and its stars of another.
 
 use std::collections::{HashMap, HashSet};
 use std::sync::Arc;
 
 use crdt::ImageView;
-use node::photos::photo::MergedRatings;
+use node::photos::stars::MergedRatings;
 
 use super::page::views_of;
 use super::{SelectFlags, Sort};
@@ -50,13 +50,33 @@ impl SelectFlags {
     ) -> Result<(Vec<Shelved>, u64)> {
         let needs_stars =
             self.sort == Some(Sort::Rating) || self.min_rating.is_some() || self.rating.is_some();
-        let merged_ratings = needs_stars.then(|| Arc::new(MergedRatings::of(&shelf.albums)));
+        let merged_ratings = needs_stars.then(|| Arc::new(MergedRatings::of(shelf)));
         let flags = Self { merged_ratings, ..self.clone() };
 
-        let unpaged = flags.unpaged();
-        let mut found = shelf.find_in_each(&|album| {
-            Ok(unpaged.select_from(shelf.node, album, candidates(&unpaged, album)?)?.views)
-        })?;
+        let find = |flags: &Self| {
+            shelf.find_in_each(&|album| {
+                Ok(flags.select_from(shelf.node, album, candidates(flags, album)?)?.views)
+            })
+        };
+
+        // One album may know a tag, and another a person. So each but one is looked for by itself.
+        let mut unpaged = flags.unpaged();
+        let is_about_entry = unpaged.by.is_some() || unpaged.name.is_some() || unpaged.since.is_some();
+        let kept_tags = usize::from(!is_about_entry).min(unpaged.tags.len());
+        let tags = unpaged
+            .tags
+            .split_off(kept_tags)
+            .into_iter()
+            .map(|tag| Self { tags: vec![tag], ..Self::default() });
+        let people = std::mem::take(&mut unpaged.people)
+            .into_iter()
+            .map(|name| Self { people: vec![name], ..Self::default() });
+
+        let mut found = find(&unpaged)?;
+        for flags in tags.chain(people) {
+            let files: HashSet<BlobHash> = find(&flags)?.iter().map(|(_, view)| view.image.hash).collect();
+            found.retain(|(_, view)| files.contains(&view.image.hash));
+        }
         // Lamport times of two albums cannot be compared, so age goes by the clocks.
         let ranks: HashMap<&BlobHash, usize> = ranked.into_iter().flatten().zip(0..).collect();
         found.sort_by_cached_key(|(_, view)| (ranks.get(&view.image.hash).copied(), view.image.at));

@@ -16,7 +16,7 @@ use std::sync::Arc;
 
 use crdt::FactId;
 use node::images::pattern::Pattern;
-use node::photos::photo::MergedRatings;
+use node::photos::stars::MergedRatings;
 
 pub(crate) use self::conditions::name_matches;
 pub use self::conditions::users_named;

@@ -28,7 +28,7 @@ impl Tie {
     pub(crate) fn line(&self) -> String {
         let (all, left_out) = (self.selected + self.left_out, self.left_out);
         format!(
-            "--limit cuts through a tie: {all} images rank the same, and it leaves out the {left_out} added last\n"
+            "--limit cuts through a tie: {all} files rank the same, and it leaves out the {left_out} added last\n"
         )
     }
 }

@@ -5,13 +5,13 @@
 //! album itself, its history of edits, comes from a member who is online ([`open_album`]).
 
 use node::custody::was_removed_from;
+use node::photos::{PhotoCount, Photos};
 use tokio::time::{Instant, sleep, timeout_at};
 
 use crate::albums::members_of::{NewMember, members_line};
 use crate::albums::succession_texts::FollowedAlbum;
 use commands_core::common::shut_out_receipt::seems_online;
 use commands_core::prelude::*;
-use commands_core::selection::twins;
 
 /// How long to wait for the album's history, and for the news that this user was let in.
 pub const ENTER_WAIT: Duration = Duration::from_secs(5);
@@ -67,7 +67,8 @@ pub struct EnteredAlbum {
     pub images: u64,
     /// The number of images if one file under one name counts once, where that is less.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub distinct: Option<u64>,
+    pub distinct: Option<PhotoCount>,
+    pub photos: PhotoCount,
     /// Whether the album was made just now.
     pub created: bool,
     /// Whether its owner has deleted it.
@@ -93,6 +94,7 @@ impl EnteredAlbum {
         let album = node.album(Some(&id.hex()))?;
         let owner = album.owner().map(|owner| node.name_of(&owner));
         let members = album.members().filter(|member| member.role > Role::None);
+        let photos = Photos::of_album(node, album).count();
         let role = if was_removed_from(node, album) { Role::None } else { rights::shown_role(node, album) };
         Ok(Self {
             album: album.name().to_owned(),
@@ -101,7 +103,8 @@ impl EnteredAlbum {
             role: role.to_string(),
             members: members.count() as u64,
             images: album.image_count() as u64,
-            distinct: twins::count_if_fewer(album),
+            distinct: Some(photos).filter(|photos| photos.get() < album.image_count() as u64),
+            photos,
             deleted: album.is_deleted(),
             ..Self::default()
         })
@@ -239,7 +242,7 @@ impl EnteredAlbum {
             return page_with_next(out, "\0/addImage PATH; \0/invite makes a code that others \0/join with");
         }
         let (owner, role) = (clean(&self.owner), clean(&self.role));
-        let images = human::count(self.distinct.unwrap_or(self.images), "image", "images");
+        let images = self.photos;
         let members = human::count(self.members, "member", "members");
         if self.role == "none" {
             let out = format!("entered {name} of {owner}: {images}; you are not a member");

@@ -4,6 +4,7 @@
 //! Effects of `list`: none.
 
 use node::images::view::{NamedAlbum, pick_album_here};
+use node::photos::{PhotoCount, Photos};
 
 use crate::albums::about::AboutAlbum;
 use crate::albums::entering::refresh_album_list;
@@ -12,7 +13,6 @@ use crate::albums::succession_texts::SuccessionNote;
 use commands_core::entrances::AlbumAudience;
 use commands_core::entrances::announcements::{Publication, links_text};
 use commands_core::prelude::*;
-use commands_core::selection::twins;
 
 /// List your albums
 ///
@@ -48,9 +48,11 @@ pub struct AlbumEntry {
     pub current: bool,
     /// `null` if the album is not here.
     pub images: Option<u64>,
-    /// The number of images if one file under one name counts once, and an edit not at all, where that is less.
+    /// The number of photos, where that is less.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub distinct: Option<u64>,
+    pub distinct: Option<PhotoCount>,
+    /// The number of photos; `null` if the album is not here.
+    pub photos: Option<PhotoCount>,
     /// Empty if the album is not here.
     #[serde(flatten)]
     pub about: AboutAlbum,
@@ -74,21 +76,22 @@ impl Command for List {
         // If the central does not answer, its last list is used. Only a node that is ending makes this fail.
         refresh_album_list(call.node).await?;
 
-        let read = move |node: &mut Node| {
+        let read = move |node: &Snapshot| {
             let current = super::album_of_prompt(node, call.album.as_deref());
             let mut albums = known_albums(node);
             for entry in &mut albums {
                 let id = Some(entry.album_id.0);
                 entry.current = id == current;
-                if entry.here {
-                    entry.distinct = id.and_then(|id| twins::count_if_fewer(node.engine.album(&id)?));
+                if let Some(album) = node.engine.album(&entry.album_id.0).filter(|_| entry.here) {
+                    entry.photos = Some(Photos::of_album(node, album).count());
+                    entry.distinct = entry.photos.filter(|photos| Some(photos.get()) < entry.images);
                 }
             }
 
             let quitting = node::albums::unheard_quits(node).map(|album| album.name().to_owned()).collect();
             Albums { albums, quitting, successions: succession_notes::quick(node) }
         };
-        call.node.with(read).await
+        call.node.read_snapshot(read).await
     }
 }
 
@@ -167,6 +170,7 @@ pub fn known_albums(node: &Snapshot) -> Vec<AlbumEntry> {
             current: node.current_album == Some(album.id()),
             images: Some(album.image_count() as u64),
             distinct: None,
+            photos: None,
             about: AboutAlbum::of(album),
             links: AlbumAudience::of(node, album).links,
         };
@@ -204,8 +208,8 @@ impl Show for Albums {
         }
         let row = |album: &AlbumEntry| {
             let name = left(shorten(&album.name, 48));
-            let images = match album.distinct.or(album.images) {
-                Some(count) => human::count(count, "photo", "photos"),
+            let images = match album.photos {
+                Some(photos) => photos.to_string(),
                 // It may have been entered, but its history has not arrived yet.
                 None => "not entered".to_owned(),
             };

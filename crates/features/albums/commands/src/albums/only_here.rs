@@ -2,6 +2,7 @@
 //! `quit-album` count them.
 
 use crdt::ImageView;
+use node::photos::{PhotoCount, Photos};
 
 use commands_core::prelude::*;
 
@@ -33,26 +34,28 @@ pub fn photos_only_in(node: &Snapshot, album: &Album) -> Vec<ImageView> {
 pub struct OnlyHere {
     /// How many of the album's photos are in no other album.
     #[serde(skip_serializing_if = "Option::is_none")]
-    pub in_no_other_album: Option<u64>,
+    pub in_no_other_album: Option<PhotoCount>,
 }
 
 impl OnlyHere {
     pub async fn read(node: &Handle, id: AlbumId) -> Result<Self> {
         let count_photos = move |node: &Snapshot| {
-            node.engine.album(&id).map_or(0, |album| photos_only_in(node, album).len())
+            let album = node.engine.album(&id)?;
+            let files = photos_only_in(node, album).into_iter().map(|view| view.image.hash);
+            Some(Photos::of_album(node, album).count_tops(files))
         };
         let count = node.read_snapshot(count_photos).await?;
 
-        Ok(Self { in_no_other_album: (count > 0).then_some(count as u64) })
+        Ok(Self { in_no_other_album: count.filter(|count| !count.is_zero()) })
     }
 
     /// Empty if other albums have all photos of this one.
     pub fn offer(&self, album: &str) -> String {
         let Some(count) = self.in_no_other_album else { return String::new() };
-        let photos = human::count(count, "photo is", "photos are");
+        let are = if count.get() == 1 { "is" } else { "are" };
 
         format!(
-            "{photos} in no other album of yours; to keep the whole album in a private one: \0/createAlbum kept, then \0/copyImage '*' --to kept \
+            "{count} {are} in no other album of yours; to keep the whole album in a private one: \0/createAlbum kept, then \0/copyImage '*' --to kept \
              --album {}\n",
             quote_if_needed(album)
         )

@@ -276,7 +276,7 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
         return None;
     }
 
-    let photos = human::count(files.len() as u64, "photo", "photos");
+    let photos = human::files(files.len() as u64);
     let text =
         format!("the old album {} has {photos} that {} lacks", node.name_with_owner(archive), album.name());
     let fix = match is_heir {

@@ -124,7 +124,7 @@ impl FollowedAlbum {
             }
         };
         let lacks = self.lacks.map_or_else(String::new, |count| {
-            format!("  it lacks {} of the album that you leave\n", human::count(count, "photo", "photos"))
+            format!("  it lacks {} of the album that you leave\n", human::files(count))
         });
         let removes = match self.removes.as_slice() {
             [] => String::new(),

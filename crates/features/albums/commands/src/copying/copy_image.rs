@@ -16,8 +16,7 @@ use commands_core::selection::image_choice::ImageChoice;
 /// If others see the other album, the comments of a private album stay behind, and the setting strip_gps removes the location
 /// from the copies.
 ///
-/// The copies use no additional disk space. If an original is not on this computer, it is downloaded first. To revert the
-/// copy, use /undo in the other album.
+/// The copies use no additional disk space. If an original is not on this computer, it is downloaded first.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype copy-image --min-rating 4 --to best
@@ -32,7 +31,9 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (which, to, comments) = self.images.into_parts("\0/copyImage sunset.jpg --to best")?;
-        Ok(DoorTask::Ask(CopyImage { which, to, comments }.in_album(context.album()).into()))
+        Ok(DoorTask::Ask(
+            CopyImage { which, to, comments, among_all: false }.in_album(context.album()).into(),
+        ))
     }
 }
 
@@ -41,6 +42,8 @@ pub struct CopyImage {
     pub which: ImageChoice,
     pub to: String,
     pub comments: Option<WhoseComments>,
+    /// Whether the photos were chosen among all albums.
+    pub among_all: bool,
 }
 
 impl Command for CopyImage {
@@ -54,9 +57,14 @@ impl Command for CopyImage {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("copy-image", |page| {
         let which = super::photos_to_transfer(page)?;
-        Ok(CopyImage { which, to: page.get("to")?, comments: page.get("comments")? }
-            .in_album(page.album()?)
-            .into())
+        Ok(CopyImage {
+            which,
+            to: page.get("to")?,
+            comments: page.get("comments")?,
+            among_all: page.get("among_all")?,
+        }
+        .in_album(page.album()?)
+        .into())
     })
     .with_details()];
 

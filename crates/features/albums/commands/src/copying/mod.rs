@@ -17,7 +17,8 @@ use crdt::ImageView;
 use crdt::carry::Copies;
 use crdt::fact::Image;
 use messages::Progress;
-use node::photos::photo::Photo;
+use node::photos::details::Detail;
+use node::photos::{PhotoCount, Photos};
 use node::stacks::Reach;
 use node::storage::blobs::discard_if_damaged;
 
@@ -35,9 +36,9 @@ use commands_core::entrances::announcements::{Publication, audience_line};
 use commands_core::outsiders::cuts::Edits;
 use commands_core::prelude::*;
 use commands_core::printing::page::names_note;
-use commands_core::selection::all_albums::library_with;
 use commands_core::selection::image_choice::ImageChoice;
 use commands_core::selection::select::{NoStacksFlag, SelectFlags};
+use node::photos::library_with;
 
 /// The arguments of both commands.
 #[derive(Debug, Args)]
@@ -82,6 +83,8 @@ pub struct CopiedImages {
     pub id: Option<String>,
     /// The images that are new in `to`.
     pub copied: Vec<RemovedEntry>,
+    /// How many photos were copied, or moved.
+    pub photos: PhotoCount,
     /// Those whose files it had already. They got the words and dates that they lacked.
     pub already: Vec<RemovedEntry>,
     /// Names of moved images that also stay where they were, because the user may not remove them.
@@ -120,12 +123,15 @@ struct Plan {
     is_move: bool,
     /// What the user has chosen.
     comments: Option<WhoseComments>,
+    among_all: bool,
 }
 
 /// What the gate lets go along.
 struct Terms {
     twins: Twins,
     takes_places: bool,
+    /// Whether a place goes along that only a third album knows. The gate has not weighed who is in that one.
+    takes_places_of_others: bool,
     comments: WhoseComments,
 }
 
@@ -133,7 +139,7 @@ impl Plan {
     /// Checks the user's rights in both albums, and finds the images. Copying needs no right in the album that has them.
     fn make(node: &Snapshot, transfer: &Transfer) -> Result<Self> {
         let Transfer { album, which, to, .. } = transfer;
-        let Transfer { is_move, comments, .. } = *transfer;
+        let Transfer { is_move, comments, among_all, .. } = *transfer;
 
         let (from, to) = (node.album(album.as_deref())?, node.album(Some(to))?);
         if from.id() == to.id() {
@@ -179,7 +185,17 @@ impl Plan {
             out_of_reach.extend(views.extract_if(.., has_no_place).map(|view| view.name));
         }
 
-        Ok(Self { from: from.id(), to: to.id(), views, removed, left, out_of_reach, is_move, comments })
+        Ok(Self {
+            from: from.id(),
+            to: to.id(),
+            views,
+            removed,
+            left,
+            out_of_reach,
+            is_move,
+            comments,
+            among_all,
+        })
     }
 
     /// Takes the images through the gate of the other album.
@@ -189,7 +205,12 @@ impl Plan {
 
         let unasked = if admission.takes_comments { WhoseComments::Own } else { WhoseComments::None };
         let comments = self.comments.unwrap_or(unasked);
-        let terms = Terms { twins: Twins(admission.twins), takes_places: admission.takes_places, comments };
+        let terms = Terms {
+            twins: Twins(admission.twins),
+            takes_places: admission.takes_places,
+            takes_places_of_others: !node.strip_gps.is_on().await,
+            comments,
+        };
         Ok((terms, admission.admitted))
     }
 
@@ -282,16 +303,16 @@ impl Plan {
         if self.is_move || apart::others_can_edit(node, to) {
             self.renew_known_entries(node, to, twins, Copies::new(from, to, me, now), &mut draft);
         }
-        draft
-            .facts
-            .extend(words::people(node, from, to, files.keys(), twins, now)?.into_iter().map(Fact::from));
+        let in_sight = if self.among_all { library_with(node, from) } else { vec![from] };
+        let people =
+            words::people(node, words::sources(Detail::People, &in_sight), to, files.keys(), twins, now)?;
+        draft.facts.extend(people.into_iter().map(Fact::from));
 
-        let albums = library_with(node, from);
         let stacks = node::stacks::current(node, from);
         let is_move = self.is_move;
         let mut corrections = Vec::new();
         for (&file, &is_new) in &files {
-            let photo = Photo::among(&albums, stacks.top_above(&file).unwrap_or(file));
+            let top = stacks.top_above(&file).unwrap_or(file);
             let target = twins.target_of(file);
             let words = words::Words {
                 node,
@@ -299,7 +320,8 @@ impl Plan {
                 to,
                 file,
                 target,
-                photo,
+                top,
+                in_sight: &in_sight,
                 is_new,
                 is_move,
                 terms,
@@ -322,7 +344,10 @@ impl Plan {
         draft.facts.extend(stars.into_facts());
 
         let seen_by = if copied.is_empty() { Vec::new() } else { Publication::following(node, to) };
+        let chosen_files = self.views.iter().map(|view| view.image.hash);
+        let done = chosen_files.filter(|file| is_move || !to.has_file(&twins.target_of(*file)));
         let report = CopiedImages {
+            photos: Photos::of_album(node, from).count_tops(done),
             album: from.name().to_owned(),
             to: to.name().to_owned(),
             to_id: self.to.into(),
@@ -408,7 +433,7 @@ async fn replace_bad_originals(
     progress_sender: &ProgressSender,
 ) -> Result<()> {
     for (done, view) in views.iter().enumerate() {
-        let progress = Progress::new("checking the originals", done as u64, views.len() as u64, "images");
+        let progress = Progress::new("checking the originals", done as u64, views.len() as u64, "files");
         let _ = progress_sender.try_send(progress);
 
         let file = view.image.hash;
@@ -488,18 +513,15 @@ impl Show for CopiedImages {
             true => ("moved", [names(&self.copied), already.clone()].concat()),
             false => ("copied", names(&self.copied)),
         };
-        let count = human::count(done.len() as u64, "image", "images");
+        let count = self.photos.with_files(done.len() as u64);
         let out = match done.is_empty() {
             true => format!("copied no image from {from} to {to}\n"),
             false => format!("{verb} {count} from {from} to {to}: {}\n", human::list_names(&done, 5)),
         };
         let notes = names_note(&format!("in {to} already"), &already, 5);
         let other_album = format!("--album {}", quote_if_needed(&self.to));
-        let next = match (self.moved, &self.id) {
-            (true, _) => format!("\0/getImages {other_album}, \0/undo"),
-            (false, Some(_)) => format!("\0/getImages {other_album}, \0/undo {other_album}"),
-            (false, None) => format!("\0/getImages {other_album}"),
-        };
+        let undo = if self.moved || self.id.is_some() { ", \0/undo" } else { "" };
+        let next = format!("\0/getImages {other_album}{undo}");
         let notes = notes + &left_note(&self.left) + &audience_line(&self.seen_by) + &self.words_notes();
         Page { out, notes, next: Some(next) }
     }

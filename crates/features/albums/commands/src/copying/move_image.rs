@@ -25,7 +25,9 @@ impl Typed for Arguments {
 
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
         let (which, to, comments) = self.images.into_parts("\0/moveImage sunset.jpg --to family")?;
-        Ok(DoorTask::Ask(MoveImage { which, to, comments }.in_album(context.album()).into()))
+        Ok(DoorTask::Ask(
+            MoveImage { which, to, comments, among_all: false }.in_album(context.album()).into(),
+        ))
     }
 }
 
@@ -34,6 +36,8 @@ pub struct MoveImage {
     pub which: ImageChoice,
     pub to: String,
     pub comments: Option<WhoseComments>,
+    /// Whether the photos were chosen among all albums.
+    pub among_all: bool,
 }
 
 impl Command for MoveImage {
@@ -48,9 +52,14 @@ impl Command for MoveImage {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("move-image", |page| {
         let which = super::photos_to_transfer(page)?;
-        Ok(MoveImage { which, to: page.get("to")?, comments: page.get("comments")? }
-            .in_album(page.album()?)
-            .into())
+        Ok(MoveImage {
+            which,
+            to: page.get("to")?,
+            comments: page.get("comments")?,
+            among_all: page.get("among_all")?,
+        }
+        .in_album(page.album()?)
+        .into())
     })
     .with_details()];
 

@@ -27,14 +27,22 @@ pub(super) struct Transfer {
     pub is_move: bool,
     /// `None` leaves it to the gate.
     pub comments: Option<WhoseComments>,
+    /// Whether the photos were chosen among all albums, and so take along what they show there.
+    pub among_all: bool,
 }
 
 impl Transfer {
-    pub(super) fn of_copy(album: Option<AlbumLabel>, CopyImage { which, to, comments }: CopyImage) -> Self {
-        Transfer { album, which, to, is_move: false, comments }
+    pub(super) fn of_copy(
+        album: Option<AlbumLabel>,
+        CopyImage { which, to, comments, among_all }: CopyImage,
+    ) -> Self {
+        Transfer { album, which, to, is_move: false, comments, among_all }
     }
 
-    pub(super) fn of_move(album: Option<AlbumLabel>, MoveImage { which, to, comments }: MoveImage) -> Self {
-        Transfer { album, which, to, is_move: true, comments }
+    pub(super) fn of_move(
+        album: Option<AlbumLabel>,
+        MoveImage { which, to, comments, among_all }: MoveImage,
+    ) -> Self {
+        Transfer { album, which, to, is_move: true, comments, among_all }
     }
 }

@@ -4,6 +4,8 @@ use crdt::Draft;
 use crdt::limits::WORDS_BYTES_MAX;
 use crdt::note::people::Naming;
 use crdt::note::{self, Field, Note, NoteView};
+use node::photos::Photos;
+use node::photos::details::{Albums, Detail};
 use node::photos::photo::Photo;
 
 use super::Terms;
@@ -20,8 +22,10 @@ pub(super) struct Words<'a> {
     pub(super) file: BlobHash,
     /// The file that `to` gets for it.
     pub(super) target: BlobHash,
-    /// The top of its stack, among all albums of the user.
-    pub(super) photo: Photo<'a>,
+    /// The top of its stack.
+    pub(super) top: BlobHash,
+    /// The albums of the list in which it was chosen, `from` first.
+    pub(super) in_sight: &'a [&'a Album],
     /// Whether `to` lacks the image. What it has noted while the image was there before is then replaced; otherwise only its gaps
     /// are filled.
     pub(super) is_new: bool,
@@ -32,12 +36,34 @@ pub(super) struct Words<'a> {
     pub(super) now: u64,
 }
 
+/// Those of the albums in sight from which a copy takes a detail.
+pub(super) fn sources<'a>(detail: Detail, in_sight: &'a [&'a Album]) -> &'a [&'a Album] {
+    match detail.rule().copied_from {
+        Albums::All => in_sight,
+        Albums::One => &in_sight[..1],
+    }
+}
+
 impl Words<'_> {
+    /// A file, among the albums from which this detail is taken.
+    fn photo(&self, detail: Detail, file: BlobHash) -> Photo<'_> {
+        let is_kept_back = detail == Detail::Place && !self.terms.takes_places_of_others;
+        Photo::among(if is_kept_back { &self.in_sight[..1] } else { sources(detail, self.in_sight) }, file)
+    }
+
     pub(super) fn add_to(&self, draft: &mut Draft) {
         draft.facts.extend(
-            self.values().chain(self.sources()).chain(self.tags()).chain(self.comments()).map(Fact::from),
+            self.shown_edit()
+                .into_iter()
+                .chain(self.sources())
+                .chain(self.tags())
+                .chain(self.comments())
+                .map(Fact::from),
         );
-        let stars = self.node.rating(self.from, &self.file).mine;
+
+        let photos =
+            Photos::new(self.node, sources(Detail::Stars, self.in_sight).to_vec(), self.in_sight.len() > 1);
+        let stars = self.node.user().and_then(|me| photos.ratings(self.file).remove(&me));
         let present = self.node.rating(self.to, &self.target).mine;
         if let Some(me) = self.node.user().filter(|_| self.replaces(stars, present)) {
             draft.facts.extend(stars.map(|stars| Fact::Rating { image: self.target, stars, at: self.now }));
@@ -49,36 +75,42 @@ impl Words<'_> {
         value != present && (self.is_new || present.is_none())
     }
 
-    /// The words that have one value.
-    fn values(&self) -> impl Iterator<Item = Note> {
-        let caption = self.from.noted(&self.file, Field::Caption).and_then(fitting);
-        let shown = self.from.noted(&self.file, Field::Top).and_then(BlobHash::from_hex);
-        let mut values = vec![(Field::Caption, caption)];
-        values.extend(self.terms.takes_places.then(|| (Field::Place, self.place())));
+    /// The choice of the picture that is shown.
+    fn shown_edit(&self) -> Option<Note> {
+        let shown = self.photo(Detail::Edit, self.file).noted(Field::Top).and_then(BlobHash::from_hex);
 
         // The choice of an edit that stays behind would count as one whose edit was removed, and so might hide anything.
         let stays_behind = |edit: &BlobHash| self.from.has_file(edit) && !self.copied.contains_key(edit);
-        if !shown.as_ref().is_some_and(stays_behind) {
-            values.push((Field::Top, shown.map(|edit| self.terms.twins.target_of(edit).hex())));
+        if shown.as_ref().is_some_and(stays_behind) {
+            return None;
         }
 
-        values.retain(|(field, value)| self.is_written(*field, value.as_deref()));
-        values.into_iter().map(|(field, value)| Note::of_file(self.target, field, value, self.now))
+        let value = shown.map(|edit| self.terms.twins.target_of(edit).hex());
+        self.is_written(Field::Top, value.as_deref())
+            .then(|| Note::of_file(self.target, Field::Top, value, self.now))
     }
 
     fn place(&self) -> Option<String> {
-        self.from.noted(&self.file, Field::Place).map(str::to_owned)
+        self.photo(Detail::Place, self.file).noted(Field::Place).map(str::to_owned)
     }
 
-    /// The date and the turn that the photo has among all albums. Their notes keep the time of the correction. Otherwise they would
-    /// mask a later one that has not reached this computer yet.
+    /// The details that have one value. Their notes keep the time of the change. Otherwise they would mask a later one in another album.
     pub(super) fn corrections(&self) -> impl Iterator<Item = Note> {
-        [(Field::Taken, self.date()), (Field::Turn, self.turn())].into_iter().filter_map(|(field, value)| {
-            let corrected_at = self.photo.corrected_at(field);
+        let captioned = self.photo(Detail::Caption, self.file);
+        let mut values = vec![
+            (Field::Taken, self.date(), self.photo(Detail::Date, self.top)),
+            (Field::Turn, self.turn(), self.photo(Detail::Turn, self.top)),
+            (Field::Caption, captioned.noted(Field::Caption).and_then(fitting), captioned),
+        ];
+        if self.terms.takes_places {
+            values.push((Field::Place, self.place(), self.photo(Detail::Place, self.file)));
+        }
 
+        values.into_iter().filter_map(|(field, value, photo)| {
+            let corrected_at = photo.corrected_at(field);
             // Turning a photo back is a correction too, although the other album may show that value without any note.
             let lacks_correction = self.is_new
-                && self.file == self.photo.file()
+                && self.file == photo.file()
                 && corrected_at > self.to.noted_at(&self.target, field);
             if !lacks_correction && !self.is_written(field, value.as_deref()) {
                 return None;
@@ -91,15 +123,15 @@ impl Words<'_> {
     }
 
     fn date(&self) -> Option<String> {
-        let newest = self.photo.corrected_date();
-        let is_own_newest = newest == self.from.noted(&self.photo.file(), Field::Taken);
+        let newest = self.photo(Detail::Date, self.top).corrected_date();
+        let is_own_newest = newest == self.from.noted(&self.top, Field::Taken);
 
         let date = if is_own_newest { self.from.noted(&self.file, Field::Taken) } else { newest };
         date.map(str::to_owned)
     }
 
     fn turn(&self) -> Option<String> {
-        let degrees = self.photo.turn_of(self.from, &self.file);
+        let degrees = self.photo(Detail::Turn, self.top).turn_of(self.from, &self.file);
         (degrees > 0).then(|| degrees.to_string())
     }
 
@@ -138,7 +170,7 @@ impl Words<'_> {
     }
 
     fn tags(&self) -> Vec<Note> {
-        let tags: Vec<&str> = self.from.tags(&self.file).collect();
+        let tags = self.photo(Detail::Tags, self.file).tags();
         let present: Vec<&str> = self.to.tags(&self.target).collect();
         let lacks = |tags: &[&str], tag: &str| !tags.iter().any(|other| note::is_same_tag(other, tag));
         let put_on = tags.iter().filter(|tag| lacks(&present, tag)).map(|tag| (tag, true));
@@ -204,21 +236,23 @@ impl CommentOrigin {
     }
 }
 
-/// Names in `to` the people whom `from` has in these files, unless it hides them.
+/// Names in `to` the people whom the albums `from` have in these files, unless they hide them.
 pub(super) fn people<'a>(
     node: &Snapshot,
-    from: &Album,
+    from: &[&Album],
     to: &Album,
-    files: impl Iterator<Item = &'a BlobHash>,
+    files: impl Iterator<Item = &'a BlobHash> + Clone,
     twins: &Twins,
     now: u64,
 ) -> Result<Vec<Note>> {
     let mut naming = Naming::new(to, node.user(), now);
-    let people = node::stacks::PhotoPeople::of(node, from);
-    for file in files {
-        for (person, area) in people.people_in(file).into_iter().filter(|(person, _)| !person.is_hidden) {
-            let Ok(name) = note::tag(&person.name) else { continue };
-            naming.bring(&name, twins.target_of(*file), area).map_err(crate::notes::naming::too_many)?;
+    for album in from {
+        let people = node::stacks::PhotoPeople::of(node, album);
+        for file in files.clone().filter(|file| album.has_file(file)) {
+            for (person, area) in people.people_in(file).into_iter().filter(|(person, _)| !person.is_hidden) {
+                let Ok(name) = note::tag(&person.name) else { continue };
+                naming.bring(&name, twins.target_of(*file), area).map_err(crate::notes::naming::too_many)?;
+            }
         }
     }
     Ok(naming.into_notes())

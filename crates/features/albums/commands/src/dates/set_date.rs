@@ -6,6 +6,7 @@ use crdt::ImageView;
 use crdt::note::Field;
 use jiff::Span;
 use jiff::civil::DateTime;
+use node::photos::library_with;
 use node::stacks::Reach;
 use serde_json::json;
 
@@ -84,7 +85,7 @@ impl Command for SetDate {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select, harmless);
-    needs_one_album!(Edits);
+
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-date", |page| {
@@ -135,6 +136,7 @@ impl Command for SetDate {
                 [] => shift,
                 _ => return Err(refusal("--align takes two images".to_owned())),
             };
+            let library = library_with(node, album);
             let times: BTreeMap<_, _> =
                 views.iter().map(|it| (it.image.hash, it.image.taken.as_deref())).collect();
             for view in &views {
@@ -158,11 +160,7 @@ impl Command for SetDate {
                     (None, None, _) => None,
                 };
 
-                match seen {
-                    // It is written even if the album has that date, so that it is newer than the date of any other album.
-                    Some(_) => plan.write(view, "", time),
-                    None => plan.set(album, view, time),
-                }
+                plan.set_detail(&library, album, view, time);
             }
             Ok(())
         })

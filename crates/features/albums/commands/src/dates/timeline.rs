@@ -76,6 +76,11 @@ impl Command for Timeline {
         let meant = Meant::by(call.node, call.album.clone()).await?;
         let count = move |shelf: &Shelf<'_>| {
             let mut counts = ImageCounts { album: shelf.name(), total: 0, undated: 0, years: Vec::new() };
+            if self.select.stacks && !self.select.narrows() {
+                shelf.tops().iter().for_each(|top| counts.add_day(top.day));
+                return Ok(counts);
+            }
+
             let (node, Some(album)) = (shelf.node, shelf.single()) else {
                 let (entries, _) = self.select.find_across(shelf, None)?;
                 entries.iter().for_each(|(_, view)| counts.add(view.image.taken.as_deref()));
@@ -88,14 +93,11 @@ impl Command for Timeline {
                     .iter()
                     .for_each(|view| counts.add(view.image.taken.as_deref()));
             } else {
-                let stacks = self.select.stacks_that_count(node, album);
                 let glances: &mut dyn Iterator<Item = _> = match self.select.twins {
                     true => &mut glances_once(album),
                     false => &mut album.glances(),
                 };
-                glances
-                    .filter(|image| !stacks.is_beneath(&image.file))
-                    .for_each(|image| counts.add(image.taken.as_deref()));
+                glances.for_each(|image| counts.add(image.taken.as_deref()));
             }
             Ok(counts)
         };
@@ -105,9 +107,18 @@ impl Command for Timeline {
 
 impl ImageCounts {
     fn add(&mut self, taken: Option<&str>) {
-        self.total += 1;
         let number = |digits: std::ops::Range<usize>| taken?.get(digits)?.parse::<u16>().ok();
-        let Some(year) = number(0..4) else {
+        self.add_month(number(0..4), number(5..7));
+    }
+
+    /// `day` is the number `YYYYMMDD`, or 0.
+    fn add_day(&mut self, day: u32) {
+        self.add_month((day > 0).then_some((day / 10_000) as u16), Some((day / 100 % 100) as u16));
+    }
+
+    fn add_month(&mut self, year: Option<u16>, month: Option<u16>) {
+        self.total += 1;
+        let Some(year) = year else {
             self.undated += 1;
             return;
         };
@@ -118,7 +129,7 @@ impl ImageCounts {
         let counts = &mut self.years[index];
         counts.images += 1;
         // An album does not check the numbers of a date.
-        if let Some(month @ 1..=12) = number(5..7) {
+        if let Some(month @ 1..=12) = month {
             counts.months[usize::from(month) - 1] += 1;
         }
     }

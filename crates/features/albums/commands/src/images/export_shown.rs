@@ -189,7 +189,7 @@ pub(super) async fn write(
     loop {
         // If the user stops the command, the files that are under way are still written.
         let _ =
-            report_progress(progress_sender, "exporting", report.written + report.already, total, "images");
+            report_progress(progress_sender, "exporting", report.written + report.already, total, "files");
         let Some((image, outcome)) = made.next().await else { break };
 
         let file = match outcome {

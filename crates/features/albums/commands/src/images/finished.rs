@@ -81,9 +81,10 @@ pub struct AlbumWords {
 }
 
 impl AlbumWords {
-    pub(super) fn of(album: &Album, photo: &Image, named: &Image) -> AlbumWords {
-        let caption = album.caption(&named.hash).or_else(|| album.caption(&photo.hash));
-        let tags: BTreeSet<&str> = album.tags(&named.hash).chain(album.tags(&photo.hash)).collect();
+    pub(super) fn of(among: &[&Album], photo: &Image, named: &Image) -> AlbumWords {
+        let [named, photo] = [named, photo].map(|image| Photo::among(among, image.hash));
+        let caption = named.noted(Field::Caption).or_else(|| photo.noted(Field::Caption));
+        let tags: BTreeSet<&str> = named.tags().into_iter().chain(photo.tags()).collect();
         AlbumWords {
             caption: caption.map(str::to_owned),
             tags: tags.into_iter().map(str::to_owned).collect(),
@@ -141,11 +142,11 @@ fn media_of(image: &Image) -> Option<Media> {
 }
 
 /// Whether somebody has set a photo's date or place. What an import has found in a sidecar mostly repeats the file.
-fn is_corrected_by_member(album: &Album, among: &[&Album], photo: &BlobHash) -> bool {
+fn is_corrected_by_member(among: &[&Album], photo: &BlobHash) -> bool {
     let has_set = |album: &Album, field| {
         album.noted(photo, field).is_some_and(|value| album.source(photo, field, value) == Source::Member)
     };
-    has_set(album, Field::Place) || among.iter().any(|album| has_set(album, Field::Taken))
+    among.iter().any(|album| has_set(album, Field::Place) || has_set(album, Field::Taken))
 }
 
 fn media_after_turn(stored: Media) -> Option<Media> {
@@ -198,7 +199,7 @@ impl Finishing {
         Ok(Some(Finishing {
             turn: album.turn(&picture.hash),
             media: shape.media.clone(),
-            words: Some(AlbumWords::of(album, photo, named)),
+            words: Some(AlbumWords::of(among, photo, named)),
             only_strips: true,
             ..Self::unchanged(purpose)
         }))
@@ -275,7 +276,8 @@ impl Finishing {
 
         // A HEIC or a TIFF is converted for a corrected date or place. A RAW would lose too much, and a GIF or a BMP states neither.
         let is_corrected = |file: &BlobHash| {
-            Photo::among(among, *file).corrected_date().is_some() || album.place(file).is_some()
+            let photo = Photo::among(among, *file);
+            photo.corrected_date().is_some() || photo.place().is_some()
         };
         let is_writable = matches!(media_of(picture), Some(Media::Jpeg | Media::Png | Media::Webp));
         // A file that loses its place is no exact copy, so it also gets a date that only its name or a sidecar has told.
@@ -285,7 +287,7 @@ impl Finishing {
         let is_convertible = matches!(media_of(picture), Some(Media::Heic | Media::Tiff));
         let needs_corrections = (is_writable
             && (lacks_date || is_corrected(&named.hash) || is_corrected(&photo.hash)))
-            || (is_convertible && is_corrected_by_member(album, among, &photo.hash));
+            || (is_convertible && is_corrected_by_member(among, &photo.hash));
 
         let is_converted = conversion.is_some() || new_format.is_some();
         if turn == 0 && picture.version.is_none() && !is_converted && !needs_corrections {
@@ -295,11 +297,11 @@ impl Finishing {
         // A zone tells roughly where a photo was taken, so others do not get it.
         let with_zone = taken.and_then(|taken| album.with_noted_zone(&photo.hash, taken));
         let taken = with_zone.filter(|_| !purpose.is_for_others()).or(taken).map(str::to_owned);
-        let place = album.place(&named.hash).or_else(|| album.place(&photo.hash));
+        let place = [named, photo].into_iter().find_map(|image| Photo::among(among, image.hash).place());
 
         let is_covered = picture.version.is_some() && Edits::of(album).hides(picture.hash);
-        let mut words = AlbumWords::of(album, photo, named);
-        words.tags.retain(|tag| !(is_covered && album.people().is_name(tag)));
+        let mut words = AlbumWords::of(among, photo, named);
+        words.tags.retain(|tag| !(is_covered && among.iter().any(|album| album.people().is_name(tag))));
 
         // A clip cannot be turned, so it can only gain a date and a place, or lose its names.
         let is_clip = picture

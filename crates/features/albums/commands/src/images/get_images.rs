@@ -10,6 +10,7 @@ use commands_core::selection::entries::{
     ListPart, day_text, heads, hold_note, rating_text, remarks, remarks_with,
 };
 use commands_core::selection::select::{SelectFlags, SelectedImages, Sort, StackFlags, stack_remark};
+use node::photos::{PhotoCount, Photos};
 
 /// List the images with their date and average rating
 ///
@@ -64,9 +65,9 @@ pub struct Images<Entry = ImageEntry> {
     /// How many matching images were left out before the first one here.
     pub offset: u64,
     pub in_album: u64,
-    /// If stacks count as one: the number of images that the album then has.
+    /// If stacks count as one: the number of photos that the album has.
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub stacked: Option<u64>,
+    pub stacked: Option<PhotoCount>,
     /// What the images are sorted by, if that was asked for.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub sort: Option<Sort>,
@@ -80,18 +81,14 @@ pub struct Images<Entry = ImageEntry> {
 impl Images {
     pub fn of(node: &Snapshot, album: &Album, mut selected: SelectedImages, select: &SelectFlags) -> Self {
         let hidden = select.hidden_twins(album);
-        let count_stacked = || {
-            let stacks = node::stacks::current(node, album);
-            let twin_count = hidden.views().filter(|view| !stacks.is_beneath(&view.image.hash)).count();
-            album.image_count() - stacks.entries_beneath() - twin_count
-        };
+
         Images {
             album: album.name().to_owned(),
             images: selected.take_entries(node, album),
             total: selected.total,
             offset: selected.offset,
             in_album: (album.image_count() - hidden.count()) as u64,
-            stacked: select.stacks.then(|| count_stacked() as u64),
+            stacked: select.stacks.then(|| Photos::of_album(node, album).count()),
             sort: select.sort,
             held: album.held_images(),
             recoverable: Vec::new(),
@@ -106,7 +103,7 @@ impl Images {
             total,
             offset: select.offset as u64,
             in_album: shelf.file_count() as u64,
-            stacked: select.stacks.then(|| shelf.tops().len() as u64),
+            stacked: select.stacks.then(|| shelf.count()),
             sort: select.sort,
             held: shelf.albums.iter().map(|album| album.held_images()).sum(),
             recoverable: Vec::new(),
@@ -186,9 +183,10 @@ impl Show for Images {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
         let recoverable = &self.recoverable;
         let Self { offset, total, .. } = *self;
-        let (in_album, is_stacked) = (self.stacked.unwrap_or(self.in_album), self.stacked.is_some());
+        let (in_album, is_stacked) = (self.in_album, self.stacked.is_some());
         let shown_count = self.images.len() as u64;
-        let part = ListPart { album: &self.album, shown_count, offset, total, in_album };
+        let part =
+            ListPart { album: &self.album, shown_count, offset, total, in_album, photos: self.stacked };
         let (note, next) = part.note_and_next();
         let hides_files = is_stacked && self.images.iter().any(|image| stack_remark(image).is_some());
         let next =

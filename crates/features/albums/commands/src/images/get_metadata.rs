@@ -146,7 +146,7 @@ impl Show for Metadata {
         };
         let member_table = lay_out_rows("  ", &self.members.iter().map(row).collect::<Vec<_>>());
         let shown_count = self.images.len() as u64;
-        let all_images = human::count(self.in_album, "image", "images");
+        let all_images = human::files(self.in_album);
         let heading = if shown_count == self.in_album {
             all_images
         } else {
@@ -156,7 +156,7 @@ impl Show for Metadata {
         let mut out = format!("{album}  of {owner}  {id}\n{about}\n{members}\n{member_table}\n{heading}\n");
         out.extend(self.images.iter().map(|image| image_block(image, paint)));
         let Self { offset, total, in_album, .. } = *self;
-        let part = ListPart { album: &self.album, shown_count, offset, total, in_album };
+        let part = ListPart { album: &self.album, shown_count, offset, total, in_album, photos: None };
         // The heading says already if the album has no images. The step that `note_and_next` suggests is left out, since it is about
         // `/getImages`. The next page does not depend on it: see `GetMetadata::next_page`.
         let note = if in_album == 0 { String::new() } else { part.note_and_next().0 };

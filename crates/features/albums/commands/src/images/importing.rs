@@ -101,7 +101,7 @@ pub(crate) async fn import_part(
         let Some(FileCheck { index, task }) = checks.pop_front() else { continue };
         if done_count % FILES_PER_REPORT == 0 {
             let (done, total) = ((bar.0 + done_count) as u64, bar.1 as u64);
-            if report_progress(progress_sender, "importing", done, total, "images").is_break() {
+            if report_progress(progress_sender, "importing", done, total, "files").is_break() {
                 break;
             }
         }

@@ -13,6 +13,7 @@ mod file_stamp;
 pub mod files;
 pub mod finished;
 pub mod folder_albums;
+pub mod forget_stars;
 pub mod get_images;
 pub mod get_metadata;
 mod grown_file;

@@ -2,6 +2,7 @@
 //!
 //! Effects of `rate-image`: none.
 
+use node::photos::{PhotoCount, Photos};
 use serde_json::json;
 
 use commands_core::prelude::*;
@@ -112,6 +113,8 @@ pub struct RatedImages {
     /// The stars that were given; `null` if ratings were taken back.
     pub stars: Option<u8>,
     pub rated: Vec<RatedEntry>,
+    /// How many photos these files belong to.
+    pub photos: PhotoCount,
     /// Id of the command, hex, if it wrote something. Only the gallery reads it.
     #[serde(skip)]
     pub command: Option<String>,
@@ -201,6 +204,7 @@ async fn rate_images(
     let (id, command) = (edit.album(), edit.write(node).await?);
     let read_ratings = move |node: &Snapshot| {
         let album_now = album_here(node, id)?;
+        let photos = Photos::of_album(node, album_now).count_touched(images.iter().map(|(_, file)| *file));
         let rated = images.into_iter().map(|(name, hash)| {
             let rating = node.rating(album_now, &hash);
             RatedEntry { name, hash: hash.into(), rating }
@@ -209,6 +213,7 @@ async fn rate_images(
             album,
             stars,
             rated: rated.collect(),
+            photos,
             command: command.map(|command| command.hex()),
         })
     };
@@ -246,7 +251,7 @@ impl Show for RatedImages {
             .filter(|it| seen.insert((&it.hash, it.name.split('~').next())))
             .map(|image| image.name.clone())
             .collect();
-        let count = human::count(names.len() as u64, "image", "images");
+        let count = self.photos;
         let (names, album) = (human::list_names(&names, 5), clean(&self.album));
         let change_text = match self.stars {
             Some(stars) => {

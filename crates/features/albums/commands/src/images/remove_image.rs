@@ -6,6 +6,7 @@
 use crdt::story::GoneView;
 use crdt::{Found, ImageView};
 use messages::ELSEWHERE;
+use node::photos::{PhotoCount, Photos};
 use node::stacks::{self, Reach, Stacks};
 use serde_json::json;
 
@@ -78,6 +79,8 @@ pub struct RemovedImage {
 pub struct RemovedImages {
     pub album: String,
     pub removed: Vec<RemovedEntry>,
+    /// How many of these are photos by themselves.
+    pub photos: PhotoCount,
     /// Names of their twins and of the files of their stacks that stay, because the user may not remove them.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub left: Vec<String>,
@@ -151,6 +154,7 @@ impl RemoveImage {
             RemovedImages {
                 album: album.name().to_owned(),
                 removed: vec![RemovedEntry { name: image.name.clone(), hash: image.image.hash.into() }],
+                photos: PhotoCount::default(),
                 left: Vec::new(),
                 command: None,
             }
@@ -174,12 +178,14 @@ async fn remove_images(
             twins::keep_one(&mut views);
             twins::keep_one(&mut left);
         }
+        let photos = Photos::of_album(node, album).count_tops(views.iter().map(|view| view.image.hash));
         let removed_entries =
             views.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.into() });
         let left = left.into_iter().map(|view| view.name).collect();
         let removal = RemovedImages {
             album: album.name().to_owned(),
             removed: removed_entries.collect(),
+            photos,
             left,
             command: None,
         };
@@ -308,7 +314,7 @@ pub fn require_right_to_remove(node: &Snapshot, album: &Album, views: &[ImageVie
             return only_of_others(node, album, views);
         }
         let hint = format!(
-            "{} of these {} images were added by other members; --by with your name leaves them out",
+            "{} of these {} files were added by other members; --by with your name leaves them out",
             of_others.len(),
             views.len()
         );
@@ -325,7 +331,7 @@ fn only_of_others(node: &Snapshot, album: &Album, views: &[ImageView]) -> Failur
             view.name
         ),
         _ => format!(
-            "these {} images are not yours: only who added them or a curator can remove them",
+            "these {} files are not yours: only who added them or a curator can remove them",
             views.len()
         ),
     };
@@ -371,7 +377,7 @@ impl Show for RemovedImages {
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let names: Vec<String> = self.removed.iter().map(|image| image.name.clone()).collect();
-        let count = human::count(names.len() as u64, "image", "images");
+        let count = self.photos.with_files(names.len() as u64);
         // `list_names` cleans the names.
         let out = format!("removed {count} from {}: {}", clean(&self.album), human::list_names(&names, 5));
         Page { notes: left_note(&self.left), ..page_with_next(out, "\0/undo brings them back, \0/getImages") }

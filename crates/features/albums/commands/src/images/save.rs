@@ -2,6 +2,7 @@
 //!
 //! Effects of `save`: none.
 
+use commands_core::selection::short_names::TypedNames;
 use std::ffi::OsString;
 use std::path::Path;
 
@@ -173,13 +174,16 @@ impl Command for Save {
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     needs_one_album!(ReadsFiles);
-    completes_names_in!(name);
 
     type Scope = OfAlbum;
     type Reply = SaveReply;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.path.clone()))
+    }
+
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new([&mut self.name]).unique())
     }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
@@ -302,13 +306,16 @@ impl Command for SaveImages {
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select);
     needs_one_album!(ReadsFiles);
-    completes_names_in!(which.names);
 
     type Scope = OfAlbum;
     type Reply = ExportReport;
 
     fn typed_file(&self) -> Option<TypedFile> {
         Some(TypedFile::Path(self.dir.clone()))
+    }
+
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new(&mut self.which.names).unique())
     }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
@@ -386,7 +393,7 @@ pub(crate) fn turned_note(count: u64) -> String {
         0 => String::new(),
         _ => format!(
             "the album shows {} turned; those files are written as they were added\n",
-            human::count(count, "image", "images")
+            human::files(count)
         ),
     }
 }

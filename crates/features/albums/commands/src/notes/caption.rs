@@ -2,8 +2,16 @@
 //!
 //! Effects of `caption`: none.
 
+use super::own_captions::OwnCaptions;
+use commands_core::rights;
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
+use crdt::fact::Role;
 use crdt::note::Field;
+use crdt::{Album, ImageView};
+use node::photos::Photos;
+use node::photos::library_with;
 use node::stacks::Reach;
+use serde_json::json;
 
 use super::writing::{NotedImages, images_and_text, write_notes};
 use commands_core::arguments::note_texts::checked_words;
@@ -16,6 +24,9 @@ use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 /// An image has one caption of up to 2,000 bytes, which every contributor can change. If two members write a caption
 /// concurrently, all computers show the same one of the two, and /info also shows the other. NAME can be a pattern such as
 /// 'IMG*'.
+///
+/// If a caption for several photos would replace captions of their own, you are asked first. --match 'no caption' selects
+/// only the photos without one. With --all-albums, put the caption in quotes.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(override_usage = "calotype caption [OPTIONS] <NAME> <TEXT>...")]
 #[command(after_help = "Example:
@@ -30,14 +41,23 @@ pub struct Caption {
     #[arg(long)]
     pub clear: bool,
     #[command(flatten)]
+    pub albums: AllAlbumsFlag,
+    #[command(flatten)]
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
+    /// Whether the user has seen the captions that it replaces.
+    #[arg(skip)]
+    pub replaces_unasked: bool,
 }
 
 impl Typed for Caption {
     arguments_are!([One(Image), One(Text)]);
-    asks_as_typed!();
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.albums.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
+    }
 }
 
 impl Command for Caption {
@@ -45,15 +65,17 @@ impl Command for Caption {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select, harmless);
-    needs_one_album!(Edits);
+
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("caption", |page| {
         Ok(Caption {
             words: page.words()?,
             clear: page.get("clear")?,
+            albums: AllAlbumsFlag::default(),
             select: page.select()?,
             stacks: Default::default(),
+            replaces_unasked: true,
         }
         .in_album(page.album()?)
         .into())
@@ -70,27 +92,63 @@ impl Command for Caption {
         }
     }
 
+    fn for_photos(&self) -> Option<ForPhotos> {
+        // Without an album, nothing tells names from the words of a text. So the text is the last word.
+        let mut names = self.words.clone();
+        let text = names.pop_if(|_| !self.clear);
+
+        let which = ImageChoice { names, select: self.stacks.apply(self.select.clone()) };
+        Some(ForPhotos {
+            command: "caption",
+            fields: json!({"words": Vec::from_iter(text), "clear": self.clear}),
+            which,
+        })
+    }
+
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
-        let Self { words, clear, select, stacks } = self;
-        let album = call.album;
-        write_notes(call.node, album, Field::Caption, move |node, album, plan| {
-            let stacked = stacks.apply(SelectFlags::default());
-            let (views, caption) = if clear {
-                let which =
-                    ImageChoice { names: words, select }.refuse_if_empty("\0/caption sunset.jpg --clear")?;
-                (which.find(node, album)?, None)
-            } else {
-                let example = "\0/caption sunset.jpg The last evening";
-                let (views, text) = images_and_text(node, album, words, select, example)?;
-                let with_hint = |failure| Failure { hint: "--clear takes a caption away".into(), ..failure };
-                let caption = checked_words("caption", &text);
-                (views, Some(if text.trim().is_empty() { caption.map_err(with_hint)? } else { caption? }))
+        if !self.replaces_unasked && !self.clear {
+            let (request, label) = (self.clone(), call.album.clone());
+            let read_captions = move |node: &Snapshot| {
+                let album = node.album(label.as_deref())?;
+                rights::require_role(node, album, Role::Contributor)?;
+
+                let (views, caption) = request.images_and_caption(node, album)?;
+                let photos = Photos::of_album(node, album);
+                Ok::<_, Failure>(OwnCaptions::among(&photos, views.iter(), &caption.unwrap_or_default()))
             };
+            call.node.read_snapshot(read_captions).await??.ask()?;
+        }
+
+        write_notes(call.node, call.album, Field::Caption, move |node, album, plan| {
+            let (views, caption) = self.images_and_caption(node, album)?;
+
             // A version may show something else, and keeps its own caption.
-            let views = stacked.add_stacked(node, album, views, Reach::PairBeneath);
-            views.iter().for_each(|view| plan.set(album, view, caption.clone()));
+            let stacked = self.stacks.apply(SelectFlags::default());
+            let library = library_with(node, album);
+            for view in stacked.add_stacked(node, album, views, Reach::PairBeneath) {
+                plan.set_detail(&library, album, &view, caption.clone());
+            }
             Ok(())
         })
         .await
+    }
+}
+
+impl Caption {
+    fn images_and_caption(&self, node: &Snapshot, album: &Album) -> Result<(Vec<ImageView>, Option<String>)> {
+        let (words, select) = (self.words.clone(), self.select.clone());
+        if self.clear {
+            let which =
+                ImageChoice { names: words, select }.refuse_if_empty("\0/caption sunset.jpg --clear")?;
+            return Ok((which.find(node, album)?, None));
+        }
+
+        let (views, text) =
+            images_and_text(node, album, words, select, "\0/caption sunset.jpg The last evening")?;
+        let caption = checked_words("caption", &text).map_err(|failure| match text.trim() {
+            "" => Failure { hint: "--clear takes a caption away".into(), ..failure },
+            _ => failure,
+        })?;
+        Ok((views, Some(caption)))
     }
 }

@@ -6,6 +6,7 @@ pub mod comment;
 pub mod comments;
 pub mod in_sight;
 pub mod naming;
+pub mod own_captions;
 pub mod rename_image;
 pub mod set_place;
 pub mod set_top;

@@ -17,7 +17,7 @@ use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 /// An image keeps its file extension, author, ratings, caption, tags and comments. Members with an older version of
 /// calotype still see the old name.
 ///
-/// If you rename several images, they are numbered in the order of their dates: the name rome gives rome-1.jpg, rome-2.jpg
+/// If you rename several photos, they are numbered in the order of their dates: the name rome gives rome-1.jpg, rome-2.jpg
 /// and so on. To choose where the number goes, put # there, as in 2024-###. A photo is renamed together with its RAW file
 /// or Live Photo video, and they get the same number.
 #[derive(Debug, Args)]
@@ -84,6 +84,16 @@ impl Command for RenameImage {
         let typed = check::image_name(&new_name)?;
         write_notes(call.node, album, Field::Name, move |node, album, plan| {
             let mut views = which.find_chosen(node, album)?;
+
+            // Photos get the numbers. A version that was selected with its photo keeps its name.
+            let stacks = which.select.stacks_that_count(node, album);
+            let chosen: BTreeSet<_> = views.iter().map(|view| view.image.hash).collect();
+            views.retain(|view| {
+                let is_with_photo =
+                    stacks.top_above(&view.image.hash).is_some_and(|top| chosen.contains(&top));
+                view.image.version.is_none() || !is_with_photo
+            });
+
             if which.select.sort.is_none() {
                 // Scans have no date, and the shell's `*` hands them over letter by letter.
                 views.sort_by(|one, other| match (&one.image.taken, &other.image.taken) {

@@ -4,11 +4,11 @@
 
 use ::find::places::{Gazetteer, Position};
 use crdt::note::{self, Field};
+use node::photos::library_with;
 use node::stacks::Reach;
 use search_index::places::places_at;
 use serde_json::json;
 
-use super::in_sight::InSight;
 use super::writing::{NotedImages, write_notes};
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
@@ -47,9 +47,6 @@ pub struct SetPlace {
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
-    /// The photos whose albums disagree.
-    #[arg(skip)]
-    pub in_sight: InSight,
 }
 
 impl Typed for SetPlace {
@@ -65,14 +62,14 @@ impl Command for SetPlace {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(select, harmless);
-    needs_one_album!(Edits);
+
     completes_names_in!(names);
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("set-place", |page| {
         let (to, clear) = (page.get("to")?, page.get("clear")?);
-        let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
-        Ok(SetPlace { to, clear, select, in_sight, ..SetPlace::default() }.in_album(album).into())
+        let (album, select) = (page.album()?, page.select()?);
+        Ok(SetPlace { to, clear, select, ..SetPlace::default() }.in_album(album).into())
     })];
 
     type Scope = OfAlbum;
@@ -94,14 +91,10 @@ impl Command for SetPlace {
             _ => return Err(Failure::new(Code::Usage, "a place is needed", "give one, or clear it")),
         };
         write_notes(call.node, call.album, Field::Place, move |node, album, plan| {
-            let stacks = which.select.stacks_that_count(node, album);
+            let library = library_with(node, album);
             for view in which.select.add_stacked(node, album, which.find_chosen(node, album)?, Reach::Beneath)
             {
-                match self.in_sight.photo_of(&stacks, view.image.hash) {
-                    // It is written even if the album has that place, so that it is newer than the place of any other album.
-                    Some(_) => plan.write(&view, "", place.clone()),
-                    None => plan.set(album, &view, place.clone()),
-                }
+                plan.set_detail(&library, album, &view, place.clone());
             }
             plan.reply.places = names;
             Ok(())

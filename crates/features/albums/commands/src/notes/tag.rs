@@ -2,8 +2,10 @@
 //!
 //! Effects of `tag`: none.
 
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use crdt::note::{Field, YES, is_same_tag};
 use node::stacks::Reach;
+use serde_json::json;
 
 use super::writing::{NotedImages, write_notes};
 use commands_core::arguments::note_texts::checked_tag;
@@ -27,6 +29,8 @@ pub struct Tag {
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
     #[command(flatten)]
+    pub albums: AllAlbumsFlag,
+    #[command(flatten)]
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
@@ -34,7 +38,11 @@ pub struct Tag {
 
 impl Typed for Tag {
     arguments_are!([One(NewTag), Many(Image)]);
-    asks_as_typed!();
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.albums.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
+    }
 }
 
 impl Command for Tag {
@@ -50,6 +58,7 @@ impl Command for Tag {
         Ok(Tag {
             word: page.get("word")?,
             names: Vec::new(),
+            albums: AllAlbumsFlag::default(),
             select: page.select()?,
             stacks: Default::default(),
         }
@@ -59,6 +68,11 @@ impl Command for Tag {
 
     type Scope = OfAlbum;
     type Reply = NotedImages;
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        let which = ImageChoice { names: self.names.clone(), select: self.stacks.apply(self.select.clone()) };
+        Some(ForPhotos { command: "tag", fields: json!({"word": self.word}), which })
+    }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let typed = checked_tag(&self.word)?;

@@ -4,9 +4,11 @@
 
 use commands_core::prelude::*;
 use commands_core::selection::entries::heads;
-use commands_core::selection::twins::glances_once;
+use crdt::id::BlobHash;
+use crdt::note::Field;
+use node::photos::{PhotoCount, Photos};
 
-/// List the tags, and how many images have each
+/// List the tags, and how many photos have each
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype tags --json
@@ -23,7 +25,9 @@ pub struct TagList {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct TagCount {
     pub tag: String,
+    /// How many files have it, and how many photos.
     pub images: u64,
+    pub photos: PhotoCount,
 }
 
 impl Typed for Tags {
@@ -46,29 +50,30 @@ impl Command for Tags {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let read_tags = move |node: &Snapshot| {
             let album = node.album(call.album.as_deref())?;
-            Ok(TagList { album: album.name().to_owned(), tags: count_tags(album) })
+            Ok(TagList { album: album.name().to_owned(), tags: count_tags(&Photos::of_album(node, album)) })
         };
         call.node.read_snapshot(read_tags).await?
     }
 }
 
-/// The tags of the album's images, A to Z. Spellings that differ in letter case count as one.
-pub fn count_tags(album: &Album) -> Vec<TagCount> {
-    let mut counts: BTreeMap<String, TagCount> = BTreeMap::new();
-    for image in glances_once(album) {
-        let tags: BTreeMap<String, &str> =
-            album.tags(&image.file).map(|tag| (tag.to_lowercase(), tag)).collect();
-        for (lowercase, tag) in tags {
-            let count =
-                counts.entry(lowercase).or_insert_with(|| TagCount { tag: tag.to_owned(), images: 0 });
-            count.images += 1;
+/// The tags of these photos, A to Z. Spellings that differ in letter case count as one.
+pub fn count_tags(photos: &Photos<'_>) -> Vec<TagCount> {
+    let mut by_lowercase: BTreeMap<String, (&str, Vec<BlobHash>)> = BTreeMap::new();
+    for album in &photos.albums {
+        for (file, _, tag) in album.words_in(&[Field::Tag]).filter(|(file, ..)| album.has_file(file)) {
+            let (spelling, files) = by_lowercase.entry(tag.to_lowercase()).or_insert((tag, Vec::new()));
             // So every device shows the same spelling.
-            if tag < count.tag.as_str() {
-                tag.clone_into(&mut count.tag);
-            }
+            *spelling = tag.min(*spelling);
+            files.push(file);
         }
     }
-    counts.into_values().collect()
+
+    let count = |(tag, mut files): (&str, Vec<BlobHash>)| {
+        files.sort_unstable();
+        files.dedup();
+        TagCount { tag: tag.to_owned(), images: files.len() as u64, photos: photos.count_touched(files) }
+    };
+    by_lowercase.into_values().map(count).collect()
 }
 
 impl Show for TagList {
@@ -81,8 +86,10 @@ impl Show for TagList {
             let notes = format!("{} has no tags yet\n", clean(&self.album));
             return Page { notes, next: Some("\0/tag TAG NAMES".to_owned()), ..Page::default() };
         };
-        let mut rows = vec![heads(paint, [left("tag"), right("images")])];
-        rows.extend(self.tags.iter().map(|it| vec![left(&it.tag), right(human::group_digits(it.images))]));
+        let mut rows = vec![heads(paint, [left("tag"), right("photos")])];
+        rows.extend(
+            self.tags.iter().map(|it| vec![left(&it.tag), right(human::group_digits(it.photos.get()))]),
+        );
         let next = format!("\0/getImages --tag={}", quote_if_needed(&first.tag));
         Page { out: lay_out_rows("", &rows), next: Some(next), ..Page::default() }
     }

@@ -3,6 +3,7 @@
 //! Effects of `turn`: none.
 
 use crdt::note::Field;
+use node::photos::library_with;
 use node::photos::photo::turn_with_photo;
 use node::stacks::Reach;
 use serde_json::json;
@@ -89,7 +90,7 @@ impl Command for Turn {
     const ACCESS: Access = Access::PairedTemporarily;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
     selects_by!(which.select, harmless);
-    needs_one_album!(Edits);
+
     completes_names_in!(which.names);
     changes_album!();
 
@@ -121,15 +122,14 @@ impl Command for Turn {
 
         write_notes(call.node, album, Field::Turn, move |node, album, plan| {
             let stacks = which.select.stacks_that_count(node, album);
+            let library = library_with(node, album);
             for view in which.find_stacked(node, album, Reach::Beneath)? {
                 let file = view.image.hash;
-                match in_sight.photo_of(&stacks, file) {
-                    // It is written even if the album has that turn, so that it is newer than the turn of any other album.
-                    Some((photo, seen)) => {
-                        plan.write(&view, "", turned(turn_with_photo(album, &file, &photo, seen.turn())));
-                    }
-                    None => plan.set(album, &view, turned(album.turn(&file))),
-                }
+                let start = match in_sight.photo_of(&stacks, file) {
+                    Some((photo, seen)) => turn_with_photo(album, &file, &photo, seen.turn()),
+                    None => album.turn(&file),
+                };
+                plan.set_detail(&library, album, &view, turned(start));
             }
             Ok(())
         })

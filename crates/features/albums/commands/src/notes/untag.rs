@@ -2,8 +2,10 @@
 //!
 //! Effects of `untag`: none.
 
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use crdt::note::{Field, is_same_tag};
 use node::stacks::Reach;
+use serde_json::json;
 
 use super::tags::count_tags;
 use super::writing::{NotedImages, write_notes};
@@ -27,6 +29,8 @@ pub struct Untag {
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
     #[command(flatten)]
+    pub albums: AllAlbumsFlag,
+    #[command(flatten)]
     pub select: SelectFlags,
     #[command(flatten)]
     pub stacks: NoStacksFlag,
@@ -34,7 +38,11 @@ pub struct Untag {
 
 impl Typed for Untag {
     arguments_are!([One(Tag), Many(Image)]);
-    asks_as_typed!();
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.albums.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
+    }
 }
 
 impl Command for Untag {
@@ -50,6 +58,7 @@ impl Command for Untag {
         Ok(Untag {
             word: page.get("word")?,
             names: Vec::new(),
+            albums: AllAlbumsFlag::default(),
             select: page.select()?,
             stacks: Default::default(),
         }
@@ -60,12 +69,20 @@ impl Command for Untag {
     type Scope = OfAlbum;
     type Reply = NotedImages;
 
+    fn for_photos(&self) -> Option<ForPhotos> {
+        let which = ImageChoice { names: self.names.clone(), select: self.stacks.apply(self.select.clone()) };
+        Some(ForPhotos { command: "untag", fields: json!({"word": self.word}), which })
+    }
+
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let typed = checked_tag(&self.word)?;
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
             .refuse_if_empty("\0/untag beach sunset.jpg")?;
         write_notes(call.node, call.album, Field::Tag, move |node, album, plan| {
-            let known: Vec<String> = count_tags(album).into_iter().map(|tag| tag.tag).collect();
+            let known: Vec<String> = count_tags(&node::photos::Photos::of_album(node, album))
+                .into_iter()
+                .map(|tag| tag.tag)
+                .collect();
             if !known.iter().any(|tag| is_same_tag(tag, &typed)) {
                 let message = format!("no image in {} has the tag {typed:?}", album.name());
                 return Err(Failure::new(

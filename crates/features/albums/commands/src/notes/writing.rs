@@ -3,6 +3,9 @@
 
 use crdt::ImageView;
 use crdt::note::{self, Field, Note};
+use node::photos::details::Reading;
+use node::photos::photo::Photo;
+use node::photos::{PhotoCount, Photos, library_with};
 
 use commands_core::changes::notes::{NamedNote, Notes};
 use commands_core::common::apart;
@@ -20,8 +23,10 @@ pub struct NotedImages {
     /// Id of the command, hex, if it wrote something.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub id: Option<String>,
-    /// What was written.
+    /// What was written. One note of each photo comes first.
     pub changed: Vec<NamedNote>,
+    /// How many photos these notes are about.
+    pub photos: PhotoCount,
     /// Names of the chosen images that were so already.
     pub unchanged: Vec<String>,
     /// Names of the chosen images that have no date to shift.
@@ -92,6 +97,36 @@ impl Plan {
         }
     }
 
+    /// As [`Plan::set`], for a detail that Photos reads across the albums of the `library`. If another album's value counts there, the
+    /// note is written although this album has it, since the user has asked for it later.
+    pub(crate) fn set_detail(
+        &mut self,
+        library: &[&Album],
+        album: &Album,
+        view: &ImageView,
+        value: Option<String>,
+    ) {
+        let field = self.reply.field;
+        let can_count = value.is_some() || Reading::of(field) == Reading::LastChange;
+
+        if can_count && Photo::among(library, view.image.hash).noted(field) != value.as_deref() {
+            self.write(view, "", value);
+        } else {
+            self.set(album, view, value);
+        }
+    }
+
+    /// Lets each note count in Photos against all that this computer knows, whatever its clock says.
+    fn date_after_what_is_replaced(&mut self, library: &[&Album]) {
+        for note in &mut self.notes {
+            if let Some(file) = note.image
+                && matches!(Reading::of(note.field), Reading::LastChange | Reading::LastValue)
+            {
+                note.at = Photo::among(library, file).time_for_change(note.field, note.at);
+            }
+        }
+    }
+
     /// Plans a value that an image shows already. If that settles a collision, it counts as a change.
     pub(crate) fn confirm(&mut self, album: &Album, view: &ImageView, key: &str, value: Option<String>) {
         let note =
@@ -152,6 +187,7 @@ pub async fn write_notes(
             field,
             id: None,
             changed: Vec::new(),
+            photos: PhotoCount::default(),
             unchanged: Vec::new(),
             undated: Vec::new(),
             places: Vec::new(),
@@ -169,7 +205,13 @@ pub async fn write_notes(
         plan.reply.replacement_seen_by =
             Publication::showing_edits_of(node, album, choices.filter_map(|note| note.image));
 
-        let (reply, facts) = plan.finish();
+        plan.date_after_what_is_replaced(&library_with(node, album));
+        let (mut reply, facts) = plan.finish();
+
+        let photos = Photos::of_album(node, album);
+        let file_of = |note: &NamedNote| note.hash.map(|hash| hash.0);
+        photos.put_photos_first(&mut reply.changed, file_of);
+        reply.photos = photos.count_touched(reply.changed.iter().filter_map(file_of));
         Ok((reply, album.id(), Wish::draft(facts, Vec::new())))
     };
     let (reply, edit) = plan_edit(node, Origin::Person, plan_notes).await?;
@@ -260,7 +302,12 @@ impl NotedImages {
             }
             return Page { out: format!("{album}: nothing changed\n"), notes, next: None };
         }
-        let done = Notes { field: self.field, count: self.changed.len() as u64, notes: self.changed.clone() };
+        let done = Notes {
+            field: self.field,
+            count: self.changed.len() as u64,
+            photos: self.photos,
+            notes: self.changed.clone(),
+        };
         Page {
             out: format!("{album}: {}{place}\n", done.text()),
             notes,

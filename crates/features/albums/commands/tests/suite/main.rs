@@ -19,6 +19,7 @@ mod library;
 mod many;
 mod next_album;
 mod notes;
+mod one_photo;
 mod other_programs;
 mod outside_versions;
 mod second_export;

@@ -229,7 +229,7 @@ impl ContactSheet {
 
 impl Show for SheetPage {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let count = human::count(self.total as u64, "image", "images");
+        let count = human::count(self.total as u64, "photo", "photos");
         format!("{count} in {}\n", shorten(&self.album, IMAGE_NAME_COLUMNS)).into()
     }
 }

@@ -51,7 +51,9 @@ impl Command for PictureOf {
             let album = node.album(call.album.as_deref())?;
             // The page also shows images that are in the trash.
             let view = image_with_hash(album, &self.hash).or_else(|failure| {
-                let removed = album.gone().into_iter().find(|view| view.image.hash == self.hash.0);
+                let removed = node::photos::trash::entries(node, album)
+                    .into_iter()
+                    .find(|view| view.image.hash == self.hash.0);
                 removed.as_ref().map(view_of_removed).ok_or(failure)
             })?;
             let (name, turn) = (album.name().to_owned(), album.turn(&view.image.hash));

@@ -1,19 +1,14 @@
-//! Decides which command an `undo` without an id takes back: the last one that a person gave on this device.
-//!
-//! The prompt asks for that before and after each change ([`LastChange`]), to learn what its own lines have written.
-//!
-//! Effects of `LastChange`: none.
+//! Decides which command an `undo` means that names no album: the last one that a person gave on this computer, or the one with an id.
 
+use super::undo::Undo;
 use crdt::history;
 use crdt::note::Field;
 use node::albums::confirms_quit;
+use std::collections::BTreeSet;
 
 use super::undo::makes_guest_link;
 use commands_core::changes::effects::{Effect, LogEntry};
 use commands_core::prelude::*;
-
-/// How many of an album's newest commands [`LastChange`] looks at. It is asked often, and only about what was just written.
-const RECENT_COMMANDS_MAX: usize = 1000;
 
 /// The first of `commands` that the user has asked for on this device, and that is in effect and no undo. Blocks.
 pub(super) fn first_by_person(
@@ -30,6 +25,57 @@ pub(super) fn first_by_person(
         .filter(|command| command.undoes.is_none() && command.undone_by.is_none() && !command.is_held())
         .find(|command| !is_passed_over(album, command) && origin_of(command.id) == Origin::Person)
         .map(|command| command.id)
+}
+
+/// The undo with its album and its command, if it has left these open. Blocks.
+pub fn settle_undo(node: &Snapshot, undo: InAlbum<Undo>) -> Result<InAlbum<Undo>> {
+    if !undo.is_for_any_album {
+        return Ok(undo);
+    }
+    let own_album = node.album(undo.album.as_deref()).ok();
+    let is_entered = |album: &&Album| node.entered_albums.contains(&album.id());
+    let mut albums = own_album.into_iter().chain(node.engine.albums().filter(is_entered));
+
+    if let Some(digits) = undo.command.command {
+        let album = albums.find(|album| !album.ops_named(&digits).is_empty());
+        return Ok(Undo::of(digits).in_album(album.map(|album| album.id().into()).or(undo.album)));
+    }
+
+    let numbered = albums.filter_map(|album| Some((last_by_number(node, album)?, album)));
+    let Some(((number, command), album)) = numbered.max_by_key(|(last, _)| *last) else {
+        return Ok(undo);
+    };
+
+    if number < node.last_break_in_commands() && own_album.is_none_or(|own| own.id() != album.id()) {
+        let message =
+            "since your last change you have made, joined or quit an album, which undo does not take back";
+        let hint = format!(
+            "\0/undo {} takes back that earlier change in {}",
+            human::short_id(&command.hex()),
+            album.name()
+        );
+        return Err(Failure::new(Code::NotFound, message, hint));
+    }
+    Ok(Undo::of(command.hex()).in_album(Some(album.id().into())))
+}
+
+/// The command of an album that was given last and can be meant, with its number among the commands of all albums.
+fn last_by_number(node: &Snapshot, album: &Album) -> Option<(u64, CommandId)> {
+    let numbers = node.command_numbers(album.id());
+    let mut unseen: BTreeSet<(u64, CommandId)> = numbers.iter().map(|(id, number)| (*number, *id)).collect();
+
+    // A command that was done again has a later number than its place in the history. So the search goes on while one may turn up.
+    let (mut history, mut last) = (album.history(), None);
+    while unseen.last() > last.as_ref()
+        && let Some(command) = history.next()
+    {
+        let Some(number) = numbers.get(&command.id) else { continue };
+        unseen.remove(&(*number, command.id));
+
+        let id = first_by_person(node, album, std::iter::once(command));
+        last = last.max(id.map(|id| (*number, id)));
+    }
+    last
 }
 
 /// A function that tells whether the user can take a command back now. What has a way back of its own, such as a purge or a link, is
@@ -78,46 +124,4 @@ fn is_passed_over(album: &Album, command: &history::Command) -> bool {
         || album.is_from_outside(command);
 
     has_own_ending || is_expiry || is_known_job
-}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct LastChange {}
-
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct UndoTarget {
-    pub album_id: Hex<AlbumId>,
-    /// What `--album` takes for the album: its name, or its id if another album has that name too.
-    pub label: String,
-    /// Id of the command that `undo` would take back, hex; `null` if there is no recent one.
-    pub command: Option<String>,
-}
-
-impl Command for LastChange {
-    const NAME: &str = "last-change";
-    const ACCESS: Access = Access::Terminal;
-    const REVEALS: Reveals<Self> = Reveals::Nothing;
-    const ONLY_LOOKS: bool = true;
-
-    type Scope = OfAlbum;
-    type Reply = UndoTarget;
-
-    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
-        let read = move |node: &Snapshot| {
-            let album = node.album(call.album.as_deref())?;
-            let command = first_by_person(node, album, album.history().take(RECENT_COMMANDS_MAX));
-
-            let is_name_enough = node.album_id(Some(album.name())).is_ok_and(|id| id == album.id());
-            let label = if is_name_enough { album.name().to_owned() } else { album.id().hex() };
-
-            Ok(UndoTarget { album_id: album.id().into(), label, command: command.map(|id| id.hex()) })
-        };
-        call.node.read_snapshot(read).await?
-    }
-}
-
-impl Show for UndoTarget {
-    fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let command = self.command.as_deref().map_or_else(|| "none".to_owned(), human::short_id);
-        format!("your last change in {}: {command}\n", clean(&self.label)).into()
-    }
 }

@@ -149,8 +149,8 @@ impl MissedChanges {
             names => format!(" by {}", human::list_names(names, 3)),
         };
         let count_text = |count, one, many| (count > 0).then(|| human::count(count, one, many));
-        let added = count_text(self.images, "image", "images");
-        let removed = count_text(self.removed, "image", "images");
+        let added = count_text(self.images, "file", "files");
+        let removed = count_text(self.removed, "file", "files");
         let parts = [
             added.map(|images| images + &authors_text(&self.images_by)),
             removed.map(|images| format!("{images} removed{}", authors_text(&self.removed_by))),

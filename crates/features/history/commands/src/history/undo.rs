@@ -34,11 +34,14 @@ use editing_commands::editing::filter::merging::{due_after_undo, finish_undo};
 /// Length of a whole id, in hexadecimal digits.
 const ID_DIGITS: usize = 64;
 
-/// Undo your last command in this album
+/// Undo your last command on this computer
 ///
 /// You can undo a whole import, a removal, a rating or a filtered version, for example. Changes that other members have
 /// made since then are kept. Repeat the command to undo the command before that. To undo a specific command, even an
 /// earlier undo, give the ID that /log shows for it.
+///
+/// The command may have been in any album, and in the shell, at the prompt or in the gallery. With --album, only the
+/// commands in that album count.
 ///
 /// To undo what a phone, a guest or a watched folder has added, you must give its ID.
 ///
@@ -49,8 +52,11 @@ const ID_DIGITS: usize = 64;
   /undo
   /undo 3f2a9c1b")]
 pub struct Undo {
-    /// First digits of the ID that /log shows for the command to undo (default: your last command here)
+    /// First digits of the ID that /log shows for the command to undo (default: your last command)
     pub command: Option<String>,
+    /// Whether the command may be of another album than the request's. See [`super::last_change::settle_undo`].
+    #[arg(skip)]
+    pub is_for_any_album: bool,
 }
 
 impl Typed for Undo {
@@ -66,7 +72,8 @@ impl Typed for Undo {
             let message = format!("{digits:?} is not the id of a command");
             return Err(Failure::new(Code::Usage, message, "\0/log shows them, as in \0/undo 3f2a9c1b"));
         }
-        Ok(DoorTask::Ask(self.in_album(context.album()).into()))
+        let undo = Undo { is_for_any_album: !context.line_names_album(), ..self };
+        Ok(DoorTask::Ask(undo.in_album(context.album()).into()))
     }
 }
 
@@ -262,6 +269,11 @@ pub fn outcome_text(report: &UndoReport) -> String {
 }
 
 impl Undo {
+    /// The undo of the command that begins with these digits.
+    pub fn of(digits: String) -> Self {
+        Undo { command: Some(digits), is_for_any_album: false }
+    }
+
     async fn admitted_edit(
         self,
         album_label: Option<AlbumLabel>,
@@ -297,6 +309,9 @@ impl Undo {
         let command = edit.write_if(node, files.clone(), check).await?.expect("a revision is always written");
         (report.id, report.undone.undone_by) = (command.hex(), Some(command.hex()));
 
+        if let Some(done_again) = report.undone.undoes.as_deref().and_then(CommandId::from_hex) {
+            node.note_command_again(album, done_again).await?;
+        }
         // The undo is written, so it does not fail here. The report then says that the later edit stays.
         report.taken_out_of = finish_undo(node, album, removed).await.unwrap_or_default();
 
@@ -341,7 +356,7 @@ impl Undo {
         let command_id = self.command_in(node, album)?;
         let undo = command_id.ok_or(UndoError::Nothing).and_then(|id| album.undo(&user, &device, Some(&id)));
 
-        if !undo.as_ref().is_ok_and(|undo| takes_back_deletion(album, &undo.revision)) {
+        if !undo.as_ref().is_ok_and(|undo| is_allowed_in_deleted_album(album, &undo.revision)) {
             rights::refuse_if_deleted(node, album)?;
         }
 
@@ -475,9 +490,13 @@ fn photos_shown_anew(album: &Album, revision: &crdt::Revision) -> Vec<BlobHash> 
         .collect()
 }
 
-fn takes_back_deletion(album: &Album, revision: &crdt::Revision) -> bool {
-    let first_removed = revision.removes.first().and_then(|id| album.fact(id));
-    first_removed.is_some_and(|it| matches!(it.fact, Fact::Note(note) if note.field == Field::Deleted))
+/// Whether an undo takes back the deletion, or only brings back the user's stars, which Photos still shows.
+fn is_allowed_in_deleted_album(album: &Album, revision: &crdt::Revision) -> bool {
+    let fact_of = |id: &FactId| album.fact(id).map(|element| element.fact);
+    match revision.removes.first() {
+        Some(id) => matches!(fact_of(id), Some(Fact::Note(note)) if note.field == Field::Deleted),
+        None => revision.again.iter().all(|id| matches!(fact_of(id), Some(Fact::Rating { .. }))),
+    }
 }
 
 /// Takes the images that the user may not restore out of the facts that an undo brings back, and returns them. These are

@@ -20,7 +20,7 @@ pub(super) fn undos_of_change(node: &Snapshot, undo: &InAlbum<Undo>) -> Vec<InAl
         let ids = node.commands_of_change(change, album.id());
         let parts = album.history().filter(|command| ids.contains(&command.id)).take(ids.len());
         for part in parts.filter(|part| part.undone_by.is_none() && !part.is_held()) {
-            undos.push(Undo { command: Some(part.id.hex()) }.in_album(Some(album.id().into())));
+            undos.push(Undo::of(part.id.hex()).in_album(Some(album.id().into())));
         }
     }
     undos

@@ -59,8 +59,7 @@ pub(crate) async fn undo_with_other_half(node: &Handle, undo: InAlbum<Undo>) -> 
 
     let other_half = (link.album, link.command);
     let (removal, adding) = if link.is_removal { (other_half, half) } else { (half, other_half) };
-    let undo_half =
-        |(album, command): Half| Undo { command: Some(command.hex()) }.carry_out(Some(album.into()), node);
+    let undo_half = |(album, command): Half| Undo::of(command.hex()).carry_out(Some(album.into()), node);
     let brought_back = undo_half(removal).await?;
     if brought_back.left.iter().any(|entry| entry.why != "here") {
         let message = format!("not all images can come back to {}, so the copies stay", brought_back.album);

@@ -447,7 +447,7 @@ fn plan_chosen(
     if refused.len() < plans.len() {
         let (count, total) = (refused.len(), plans.len());
         hint += &format!(
-            "; you cannot purge {count} of these {total} images: --by with your name leaves them out"
+            "; you cannot purge {count} of these {total} files: --by with your name leaves them out"
         );
     }
     Err(Failure::new(Code::Denied, message, hint))
@@ -562,7 +562,7 @@ fn names_of(images: &[PurgedImage], is_named: impl Fn(&PurgedImage) -> bool) -> 
 fn images_text(images: &[PurgedImage], album: &str) -> String {
     let (chosen, versions) = (names_of(images, |it| !it.is_version), names_of(images, |it| it.is_version));
     let bytes = human::bytes(images.iter().fold(0, |sum, image| image.size.saturating_add(sum)));
-    let count = human::count(images.len() as u64, "image", "images");
+    let count = human::files(images.len() as u64);
     let text = format!("{count} ({bytes}) from {}: {}\n", shorten(album, 64), human::list_names(&chosen, 5));
     let text = match versions.len() {
         0 => text,
@@ -656,7 +656,7 @@ impl PurgedImages {
             0 => String::new(),
             left => format!(
                 "left in the trash: {} that others first added, or that the album has as a version or by another name\n",
-                human::count(left, "image", "images")
+                human::files(left)
             ),
         };
         let Some(id) = &self.id else {

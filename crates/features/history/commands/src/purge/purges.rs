@@ -83,6 +83,9 @@ pub struct PurgeList {
 pub struct PurgeEntry {
     /// Id of the command, hex.
     pub id: String,
+    /// An id that the purges in several albums share, if they were one command on this computer.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub change: Option<String>,
     pub user: String,
     /// By the author's clock.
     pub at: String,
@@ -207,6 +210,7 @@ fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
 
     PurgeEntry {
         id: purges[0].command.hex(),
+        change: node.change_of(album.id(), purges[0].command).map(|change| change.hex()),
         user: node.name_of(&purges[0].user),
         at: rfc3339(purges[0].at),
         expired: purges[0].is_expiry,

@@ -172,7 +172,7 @@ impl RestoreImages {
         let album = node.album(album_label)?;
         rights::require_role(node, album, Role::Contributor)?;
         let which = self.which.refuse_if_empty("\0/restore sunset.jpg")?;
-        let removed_images = album.gone();
+        let removed_images = node::photos::trash::entries(node, album);
         if let Some(purges) = call_back::named_purges(album, &removed_images, &which)? {
             return call_back::plan(node, album, &purges);
         }
@@ -249,7 +249,7 @@ fn require_right_to_restore(
     let refused_count = 1 + refused.count();
     if refused_count < chosen.len() {
         hint.push_str(&format!(
-            "; you cannot restore {refused_count} of these {} images: --by with your name leaves them out",
+            "; you cannot restore {refused_count} of these {} files: --by with your name leaves them out",
             chosen.len()
         ));
     }

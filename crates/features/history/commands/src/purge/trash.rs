@@ -11,13 +11,15 @@ use commands_core::changes::removers::{Removers, is_inherited_removal};
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::AllAlbumsFlag;
 use commands_core::selection::select::parse_count;
+use node::photos::trash::{self, TrashedPhotos};
 
 /// List the images in the trash, which you can restore
 ///
 /// The most recently removed image comes first. Nothing is deleted from the trash automatically, unless the album's owner
 /// has set --expire. /emptyTrash and /purge delete images permanently.
 ///
-/// In a terminal, the edits that newer ones have replaced are only counted.
+/// In a terminal, each photo has one line, and edits that were replaced or undone are only counted. What a member has
+/// added and then undone is listed only for that member.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
   calotype trash --json
@@ -53,9 +55,9 @@ pub struct Trash {
     /// Skip the first N images
     #[arg(long, value_name = "N", default_value = "0", hide_default_value = true)]
     pub offset: usize,
-    /// Whether replaced edits are only counted. A few tries on an album would bury the photos that somebody has removed.
+    /// Whether it lists photos, and not each of their files.
     #[arg(skip)]
-    pub counts_earlier_edits: bool,
+    pub lists_photos: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -108,7 +110,7 @@ impl Command for Trash {
 
     fn lay_out(&mut self, layout: Layout) {
         self.limit = self.limit.or(layout.lines_per_page);
-        self.counts_earlier_edits = layout.is_for_person;
+        self.lists_photos = layout.is_for_person;
     }
 
     fn next_page(&self, page: &TrashList) -> Option<Self> {
@@ -130,15 +132,14 @@ impl Trash {
     /// Reads the list, still without the times at which the images were removed.
     fn read_trash(self, album_label: Option<&str>, node: &Snapshot) -> Result<(AlbumId, TrashList)> {
         let album = node.album(album_label)?;
-        let mut removed_images = album.gone();
-
-        let count_with_edits = removed_images.len();
-        if self.counts_earlier_edits {
-            removed_images.retain(|view| !album.is_earlier_edit(&view.image));
-        }
-        let edit_count = (count_with_edits - removed_images.len()) as u64;
+        let (removed_images, edit_count) = match self.lists_photos {
+            true => {
+                let TrashedPhotos { tops, earlier_edits } = TrashedPhotos::of(node, album);
+                (tops, earlier_edits)
+            }
+            false => (trash::entries(node, album), 0),
+        };
         let earlier_edits = (edit_count > 0).then_some(edit_count);
-
         let total = removed_images.len() as u64;
         let removers = Removers::new(node, album);
 
@@ -224,15 +225,14 @@ impl Show for TrashList {
         let next_offset = offset.saturating_add(self.images.len() as u64);
         let notes = match self.images.is_empty() {
             true if total > 0 => {
-                let total_text = human::count(total, "image", "images");
-                format!("nothing after --offset {offset}: there are {total_text}\n")
+                format!("nothing after --offset {offset}: the list ends at {}\n", human::group_digits(total))
             }
             true if self.earlier_edits.is_some() => String::new(),
             true => format!("the trash of {} is empty\n", clean(&self.album)),
             false if next_offset < total => {
                 let first = human::group_digits(offset.saturating_add(1));
                 let (last, total) = (human::group_digits(next_offset), human::group_digits(total));
-                format!("images {first} to {last} of {total}; --offset {next_offset} shows the next ones\n")
+                format!("lines {first} to {last} of {total}; --offset {next_offset} shows the next ones\n")
             }
             false => String::new(),
         };
@@ -241,7 +241,7 @@ impl Show for TrashList {
                 if overruled.is_empty() { "" } else { ", but not those that were worked on meanwhile" };
             let inherited = if self.inherited.is_empty() { "" } else { "; the old album's trash stays" };
             format!(
-                "images are purged after {} in the trash{exception}{inherited}\n",
+                "photos are purged after {} in the trash{exception}{inherited}\n",
                 period::text(Duration::from_secs(seconds))
             )
         });

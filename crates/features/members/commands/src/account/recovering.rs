@@ -445,7 +445,7 @@ impl VaultRecovery {
 
     pub(crate) fn notes(&self, distinct_photos: Option<u64>) -> String {
         let photos = distinct_photos.unwrap_or(self.photos);
-        let mut notes = format!("{} came from the vault\n", human::count(photos, "photo", "photos"));
+        let mut notes = format!("{} came from the vault\n", human::files(photos));
         if self.unopened > 0 {
             notes += &format!(
                 "these words do not open {} there\n",

@@ -6,13 +6,14 @@ use commands_core::common::shut_out_receipt::VoidRemoval;
 use commands_core::entrances::AlbumAudience;
 use commands_core::entrances::announcements::Publication;
 use commands_core::prelude::*;
+use node::photos::{PhotoCount, Photos};
 
 /// Width of a date such as `2026-11-21`. A time that cannot be read is shown as it is, and may be longer.
 const DATE_COLUMNS: usize = 10;
 
 /// List members: their role, who added them and when, who is online
 ///
-/// The list also shows how many images each member has added.
+/// The list also shows how many photos each member has added.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype members
@@ -49,7 +50,9 @@ pub struct Member {
     pub added_by: Option<String>,
     /// When they were let in, RFC 3339 UTC, by the clock of whoever did it; for the owner, when the album was made.
     pub added: Option<String>,
+    /// The entries that they have added, and the photos among these.
     pub images: u64,
+    pub photos: PhotoCount,
 }
 
 impl Typed for Members {
@@ -74,9 +77,10 @@ impl Command for Members {
 fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
     let album = node.album(label)?;
     let (me, owner, verified) = (node.user(), album.owner(), node.verified_users());
-    let mut image_counts: BTreeMap<UserId, u64> = BTreeMap::new();
+    let photos = Photos::of_album(node, album);
+    let mut added_files: BTreeMap<UserId, Vec<crdt::id::BlobHash>> = BTreeMap::new();
     for entry in album.entry_refs() {
-        *image_counts.entry(entry.added_by()).or_default() += 1;
+        added_files.entry(entry.added_by()).or_default().push(entry.file());
     }
     let mut members: Vec<_> = album
         .members()
@@ -86,6 +90,7 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
             let is_owner = Some(member.user) == owner;
             // There is no admission for somebody who was only given a role, and never let in.
             let (admitted_by, admitted_at) = album.admission(&member.user).unzip();
+            let files = added_files.remove(&member.user).unwrap_or_default();
             let entry = Member {
                 user: node.name_of(&member.user),
                 user_id: member.user.into(),
@@ -94,7 +99,8 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
                 online: Some(member.user) == me || node.engine.is_online(&album.id(), &member.user),
                 added_by: admitted_by.filter(|_| !is_owner).map(|admitted_by| node.name_of(&admitted_by)),
                 added: admitted_at.map(rfc3339),
-                images: image_counts.get(&member.user).copied().unwrap_or(0),
+                images: files.len() as u64,
+                photos: photos.count_tops(files),
             };
             // The owner comes first, then who was let in first.
             ((!is_owner, admitted_at, entry.user.clone()), entry)
@@ -134,7 +140,7 @@ impl Show for MemberList {
                     true => left("online").paint(|t| paint.good(t)),
                     false => left("offline").paint(|t| paint.dim(t)),
                 },
-                right(human::count(member.images, "image", "images")),
+                right(member.photos.to_string()),
                 left(admission.trim_end()).paint(|t| paint.dim(t)),
             ]
         };

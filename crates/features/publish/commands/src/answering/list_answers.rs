@@ -275,7 +275,7 @@ fn list(album: &Album, senders: &BTreeMap<String, Sent>, change: Option<AnswersC
 
 impl AnswerSender {
     fn counts(&self) -> String {
-        let images = human::count(self.images, "image", "images");
+        let images = human::files(self.images);
         format!("{images}, {}", human::count(self.comments, "comment or heart", "comments and hearts"))
     }
 }
@@ -313,7 +313,7 @@ impl Show for AnswerList {
             }
         }
         if self.change == Some(AnswersChange::LetOut) {
-            out = format!("{album}: approved {}\n", human::count(waiting, "image", "images"));
+            out = format!("{album}: approved {}\n", human::files(waiting));
         }
 
         let next = match self.change {

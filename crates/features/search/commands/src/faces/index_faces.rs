@@ -76,20 +76,17 @@ pub(super) fn counts_line(
     album: &str,
     FaceCounts { faces, indexed, crowds, failed, of }: FaceCounts,
 ) -> String {
-    let (faces, all) = (human::count(faces, "face", "faces"), human::count(of, "image", "images"));
+    let (faces, all) = (human::count(faces, "face", "faces"), human::files(of));
     let mut line = format!(
         "{}: looked at {} of {all}, and found {faces}",
         shorten(album, 64),
         human::group_digits(indexed)
     );
     if failed > 0 {
-        line += &format!("; {} cannot be read", human::count(failed, "image", "images"));
+        line += &format!("; {} cannot be read", human::files(failed));
     }
     if crowds > 0 {
-        line += &format!(
-            "; in {} only the {FACES_MAX} largest faces count",
-            human::count(crowds, "image", "images")
-        );
+        line += &format!("; in {} only the {FACES_MAX} largest faces count", human::files(crowds));
     }
     line + "\n"
 }

@@ -326,7 +326,7 @@ impl Show for FaceList {
                 Vec::from_iter(group.all_faces().take(EXAMPLES).map(|(face, _)| shorten(&face.name, 20)))
                     .join(", ")
             };
-            rows = vec![heads(paint, [left("group"), right("images"), left("such as")])];
+            rows = vec![heads(paint, [left("group"), right("files"), left("such as")])];
             rows.extend(
                 groups.iter().map(|it| vec![left(it.title()), right(it.count_text()), left(names(it))]),
             );

@@ -1,16 +1,13 @@
 //! What the copy that stays gets from those that go. Nothing that it has is replaced, but the user's stars by more of them and the
-//! camera's date and place by mended ones. What finds no place becomes a comment. Turns stay behind, since a copy may be turned already.
+//! camera's date and place by mended ones. What finds no place stays with the copy, in the trash. Turns stay behind, since a copy may be turned already.
 
+use crdt::note::NoteView;
 use crdt::note::{self, Field, Note};
 use crdt::{Draft, ImageView};
-use engine::stranded::CopyLine;
 use node::stacks::PhotoPeople;
 use search_index::duplicates::area_in_copy;
-use search_index::index;
-use search_index::index::Kind;
-use search_index::places::places_at;
 
-use albums_commands::copying::words::{as_own, fitting};
+use albums_commands::copying::words::fitting;
 use commands_core::outsiders::{WAITING_TAG, waiting_tags};
 use commands_core::prelude::*;
 
@@ -44,31 +41,6 @@ impl Gain {
     }
 }
 
-/// For some files, sentences that say where and with which camera they were taken.
-pub(super) struct Origins(BTreeMap<BlobHash, Vec<String>>);
-
-impl Origins {
-    pub(super) async fn read(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Result<Self> {
-        index::update_files(node, album, Kind::Camera, files.clone()).await?;
-        let index = index::of(node);
-        let rows = blocking(move || index.cameras.get(&files)).await;
-        let rows: Vec<_> =
-            rows.into_iter().flatten().filter_map(|row| Some((row.file, row.value?))).collect();
-        let places = places_at(node, rows.iter().map(|(_, facts)| facts.position).collect()).await;
-        let sentences = rows.into_iter().zip(places).map(|((file, facts), place)| {
-            // Only the town, since comments are exported even with `--strip-gps`.
-            let place = place.map(|place| format!("A copy was taken in {place}"));
-            let camera = facts.camera.map(|camera| format!("A copy was taken with: {camera}"));
-            (file, place.into_iter().chain(camera).collect())
-        });
-        Ok(Self(sentences.collect()))
-    }
-
-    fn of(&self, file: &BlobHash) -> &[String] {
-        self.0.get(file).map_or(&[], Vec::as_slice)
-    }
-}
-
 pub(super) struct Inheritance<'a> {
     pub(super) node: &'a Snapshot,
     pub(super) album: &'a Album,
@@ -76,7 +48,7 @@ pub(super) struct Inheritance<'a> {
     pub(super) heir: &'a ImageView,
     /// Those that go, the best first.
     pub(super) copies: &'a [ImageView],
-    pub(super) origins: &'a Origins,
+
     pub(super) now: u64,
 }
 
@@ -185,54 +157,37 @@ impl Inheritance<'_> {
         notes
     }
 
-    /// The comments that the heir lacks, with their times; then the captions, stars and origins that it cannot have.
+    /// The user's own comments that the heir lacks, with their times. Nobody can write for another member.
     fn comments(&self) -> Vec<Note> {
-        let comments_on = |file: &BlobHash| {
-            let comments = self.album.comments(file).into_iter();
-            let comments = comments.filter(|it| it.note.value.as_deref().and_then(CopyLine::read).is_none());
-            comments.filter_map(|comment| Some((as_own(self.node, &comment)?, comment.note.at)))
-        };
+        let mut present: BTreeSet<Option<String>> =
+            self.album.comments(&self.file()).into_iter().map(|comment| comment.note.value).collect();
+
+        let comments = self.other_files().flat_map(|file| self.album.comments(file));
+        let new =
+            comments.filter(|comment| self.is_own(comment) && present.insert(comment.note.value.clone()));
+        new.map(|comment| Note { image: Some(self.file()), ..comment.note }).collect()
+    }
+
+    fn is_own(&self, comment: &NoteView) -> bool {
+        let is_of_guest = self.album.guest_of(&comment.note.clone().into(), comment.user).is_some();
+        Some(comment.user) == self.node.user() && !is_of_guest
+    }
+
+    /// The names of the copies that take something to the trash: another caption, or the comments or stars of other people.
+    pub(super) fn copies_with_more(&self) -> Vec<String> {
         let caption = self.album.caption(&self.file()).or(self.other_captions().next());
-        let captions = self.other_captions().filter(|other| Some(*other) != caption);
-        let remarks =
-            captions.map(|text| format!("A copy had the caption: {text}")).chain(self.stars_of_others());
-        let remarks =
-            remarks.chain(self.other_origins()).filter_map(|text| Some((fitting(&text)?, self.now)));
-        let mut present: BTreeSet<String> = comments_on(&self.file()).map(|(text, _)| text).collect();
-        let new = self
-            .other_files()
-            .flat_map(comments_on)
-            .chain(remarks)
-            .filter(|(text, _)| present.insert(text.clone()));
-        new.map(|(text, at)| Note { at, ..self.note(Field::Comment, text) }).collect()
-    }
+        let has_rated_heir = |user| self.album.ratings(&self.file()).any(|(rater, _)| rater == user);
 
-    /// The dates, places and cameras of the copies, as far as the heir will not have them.
-    fn other_origins(&self) -> impl Iterator<Item = String> {
-        let date = self.date().and_then(|note| note.value).or(self.heir.image.taken.clone());
-        let dates = self.copies.iter().filter_map(|view| view.image.taken.as_ref());
-        let dates = dates.filter(move |other| Some(*other) != date.as_ref());
-        let others = self.other_files().flat_map(|file| self.origins.of(file));
-        let others = others.filter(|text| !self.origins.of(&self.file()).contains(text)).cloned();
-        dates.map(|date| format!("A copy had the date {}", date.replace('T', " "))).chain(others)
-    }
-
-    /// Nobody can rate for another member, so the stars of those who have not rated the heir are put in words.
-    fn stars_of_others(&self) -> impl Iterator<Item = String> {
-        let mut most = BTreeMap::new();
-        for (user, stars) in self.other_files().flat_map(|file| self.album.ratings(file)) {
-            most.entry(user).and_modify(|most: &mut u8| *most = stars.max(*most)).or_insert(stars);
-        }
-        for user in self.album.ratings(&self.file()).map(|(user, _)| user).chain(self.node.user()) {
-            most.remove(&user);
-        }
-        most.into_iter().map(|(user, stars)| {
-            format!(
-                "{} gave a copy {}",
-                self.node.name_of(&user),
-                human::count(stars.into(), "star", "stars")
-            )
-        })
+        let has_more = |file: &BlobHash| {
+            self.album.caption(file).is_some_and(|own| Some(own) != caption)
+                || self.album.comments(file).iter().any(|comment| !self.is_own(comment))
+                || self
+                    .album
+                    .ratings(file)
+                    .any(|(user, _)| Some(user) != self.node.user() && !has_rated_heir(user))
+        };
+        let copies = self.copies.iter().filter(|view| view.image.hash != self.file());
+        copies.filter(|view| has_more(&view.image.hash)).map(|view| view.name.clone()).collect()
     }
 
     /// Only the owner chooses the cover.

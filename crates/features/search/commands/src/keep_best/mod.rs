@@ -7,15 +7,15 @@
 
 mod inheritance;
 
+use crdt::note::CopyLine;
 use crdt::note::{Field, Note};
 use crdt::{Draft, FactId, ImageView};
-use engine::stranded::CopyLine;
 use node::stacks::{self, Reach, Stacks};
 use search_index::duplicates;
 use search_index::duplicates::Compared;
 
 pub use self::inheritance::Gain;
-use self::inheritance::{Inheritance, Origins};
+use self::inheritance::Inheritance;
 use node::custody::Custody;
 
 use crate::duplicates::{GroupChoice, unseen_note};
@@ -37,9 +37,9 @@ use commands_core::selection::select::SelectFlags;
 /// One /undo reverts the whole command. If members concurrently keep different copies, one of the copies is restored when
 /// their computers sync.
 ///
-/// The copy that is kept receives the tags and comments of the other copies, and your rating. It also receives their
-/// caption and date if it has none. Any further captions, dates, locations and cameras, and the ratings of other members,
-/// are added as comments.
+/// The copy that is kept receives the tags and people of the other copies, and your rating and comments. It also receives
+/// their caption and date if it has none. Further captions, and the comments and ratings of other people, stay with the
+/// copies in the trash.
 ///
 /// When a copy is moved to the trash, so are its RAW file, its Live Photo video and its versions. Copies that show an edit
 /// stay in the album. Other members' copies stay too, unless you are a curator.
@@ -108,6 +108,9 @@ pub struct KeptBest {
     /// Names of the copies that stay because they show an edit, which the best copy lacks.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub edited: Vec<String>,
+    /// Names of the removed copies that have a caption, or the comments or stars of others, which the copy that stays has not got.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub with_more: Vec<String>,
     /// Whether the album is published, and a copy that stays has got something by which links select.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub may_join_links: bool,
@@ -267,20 +270,10 @@ async fn keep_copies(
     id: AlbumId,
     find_groups: impl Fn(&Snapshot, &Album) -> Result<Vec<Group>> + Send + 'static,
 ) -> Result<KeptBest> {
-    let find_chosen = move |node: &Snapshot| {
-        let album = album_here(node, id)?;
-        rights::require_role(node, album, Role::Contributor)?;
-        // The best copy has the place and the camera of all others.
-        let chosen = find_groups(node, album)?.into_iter().filter(|group| !group.is_best);
-        let copies = chosen.flat_map(|group| group.others.into_iter().chain([group.kept]));
-        Ok::<_, Failure>((copies.map(|view| view.image.hash).collect(), find_groups))
-    };
-    let (chosen, find_groups) = node.read_snapshot(find_chosen).await??;
-    let origins = Origins::read(node, id, chosen).await?;
     let make_plan = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Contributor)?;
-        let (reply, draft) = plan(node, album, find_groups(node, album)?, &origins)?;
+        let (reply, draft) = plan(node, album, find_groups(node, album)?)?;
         Ok((reply, id, Wish::Draft(draft)))
     };
     let (reply, edit) = plan_edit(node, Origin::Person, make_plan).await?;
@@ -288,7 +281,7 @@ async fn keep_copies(
 }
 
 /// Errors, if there are copies and none can go: `not_found` for want of an original; `denied` if the user may remove none, or if all show an edit.
-fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -> Result<(KeptBest, Draft)> {
+fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>) -> Result<(KeptBest, Draft)> {
     let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
     let may_remove = |view: &ImageView| is_curator || is_own(node, album, view);
     let (stacks, now) = (stacks::current(node, album), clock_ms());
@@ -296,7 +289,7 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
     let grouped: BTreeSet<BlobHash> = copies.map(|view| view.image.hash).collect();
     let mut draft = Draft { facts: Vec::new(), removes: Vec::new() };
     let (mut kept_groups, mut left, mut skipped) = (Vec::new(), Vec::new(), Vec::new());
-    let mut edited = Vec::new();
+    let (mut edited, mut with_more, mut lines) = (Vec::new(), Vec::new(), Vec::new());
     let custody = Custody::of(node, album);
     let exists = |file: &BlobHash| custody.verdict(file).exists();
     for Group { kept, others, is_best } in groups {
@@ -319,13 +312,14 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
         if going.is_empty() {
             continue;
         }
-        let gained =
-            Inheritance { node, album, heir: &kept, copies: &going, origins, now }.add_to(&mut draft);
+        let inheritance = Inheritance { node, album, heir: &kept, copies: &going, now };
+        let gained = inheritance.add_to(&mut draft);
+        with_more.extend(inheritance.copies_with_more());
         for view in beneath(album, &stacks, &going).into_iter().filter(|it| !grouped.contains(&it.image.hash))
         {
             if may_remove(&view) { &mut going } else { &mut left }.push(view);
         }
-        draft.facts.extend(copy_lines(album, &kept, is_best, &going, now));
+        lines.extend(copy_lines(album, &kept, is_best, &going, now));
         draft.removes.extend(going.iter().map(|view| view.id));
         let removed =
             going.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.into() });
@@ -336,6 +330,8 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
             gained,
         });
     }
+    draft.facts.append(&mut lines);
+
     if kept_groups.is_empty() {
         if !skipped.is_empty() {
             let hint = "\0/sync fetches what online members have; or keep another copy";
@@ -355,8 +351,16 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>, origins: &Origins) -
     let may_join_links = is_published && kept_groups.iter().any(|group| group.gained.iter().any(selects));
 
     let album = album.name().to_owned();
-    let reply =
-        KeptBest { album, groups: kept_groups, left, skipped, edited, may_join_links, ..KeptBest::default() };
+    let reply = KeptBest {
+        album,
+        groups: kept_groups,
+        left,
+        skipped,
+        edited,
+        with_more,
+        may_join_links,
+        ..KeptBest::default()
+    };
     Ok((reply, draft))
 }
 
@@ -396,8 +400,10 @@ const GROUPS_SHOWN_MAX: usize = 20;
 impl Show for KeptBest {
     fn keys_for_browser(&self) -> Option<GivenKeys> {
         Some(
-            GivenKeys::of_reply("album id groups left skipped edited may_join_links compared undecided")
-                .visitor_details("chosen_links"),
+            GivenKeys::of_reply(
+                "album id groups left skipped edited with_more may_join_links compared undecided",
+            )
+            .visitor_details("chosen_links"),
         )
     }
 
@@ -415,6 +421,11 @@ impl Show for KeptBest {
         }
         if !self.edited.is_empty() {
             notes += &format!("{}\n", edited_text(&self.edited));
+        }
+        if !self.with_more.is_empty() {
+            let names = human::list_names(&self.with_more, 5);
+            notes +=
+                &format!("a caption, or the comments or stars of others, went to the trash with {names}\n");
         }
         if self.may_join_links {
             notes +=
@@ -437,7 +448,7 @@ impl Show for KeptBest {
                 &format!("and {} more\n", human::group_digits((self.groups.len() - GROUPS_SHOWN_MAX) as u64));
         }
         let removed = self.groups.iter().map(|group| group.removed.len() as u64).sum();
-        out += &format!("moved {} to the trash of {album}\n", human::count(removed, "image", "images"));
+        out += &format!("moved {} to the trash of {album}\n", human::files(removed));
         Page { out, notes, next: Some("\0/undo takes it all back, \0/trash".to_owned()) }
     }
 }

@@ -9,7 +9,7 @@ use super::{Field, chinese, fold};
 const QUALITIES: [(&str, Quality); 6] = [
     ("video|videos|film|films|filme|filmes|movie|movies|pelicula|peliculas", Quality::Film),
     ("raw|raws", Quality::Raw),
-    ("favourite|favourites|favorite|favorites|favoriten|favoris|favoritos|favoritas", Quality::Stars(5)),
+    (FAVOURITES, Quality::Stars(5, Rater::Me)),
     ("selfie|selfies|selfi|selfis", Quality::Selfie),
     (
         "panorama|panoramas|panoramen|pano|panos|panoramica|panoramicas|panoramique|panoramiques",
@@ -21,6 +21,12 @@ const QUALITIES: [(&str, Quality); 6] = [
         Quality::Screenshot,
     ),
 ];
+const FAVOURITES: &str = "favourite|favourites|favorite|favorites|favoriten|favoris|favoritos|favoritas|\
+    my favourites|my favorites|meine favoriten|mis favoritos|mis favoritas|mes favoris|meus favoritos|minhas favoritas";
+
+const UNCAPTIONED: &str = "no caption|no captions|without caption|without captions|without a caption|uncaptioned|\
+    ohne bildunterschrift|ohne beschreibung|sin descripcion|sin pie de foto|sans legende|sem legenda";
+
 const STARS: &str = "star|stars|stern|sterne|sternen|estrella|estrellas|etoile|etoiles|estrela|estrelas|★|⭐";
 const UNRATED: &str =
     "unrated|unbewertet|unbewertete|sin valorar|non note|non notee|non notes|non notees|sem avaliacao";
@@ -44,8 +50,10 @@ pub enum Quality {
     Film,
     /// It is a camera's RAW file.
     Raw,
-    /// Its average rating is at least this.
-    Stars(u8),
+    /// Its rating is at least this. For [`Rater::Anybody`] that is the average.
+    Stars(u8, Rater),
+    /// It has a caption.
+    Captioned,
     /// It has a rating, even one of no stars.
     Rated(Rater),
     /// It was taken with the front camera of a phone.
@@ -90,6 +98,8 @@ pub(super) enum Meaning {
     Quality(Quality),
     /// It lacks the quality [`Quality::Rated`].
     Unrated(Rater),
+    /// It lacks the quality [`Quality::Captioned`].
+    Uncaptioned,
 }
 
 impl Meaning {
@@ -104,25 +114,28 @@ impl Meaning {
         let folded = translated.as_deref().unwrap_or(folded);
         let words = folded.trim_start();
 
-        let stars = words.split_once(' ').filter(|(_, word)| is_among(word, STARS));
-        let quality = match stars {
-            Some((number, _)) => look_up(number, &NUMBERS).map(Quality::Stars),
-            None => look_up(words, &QUALITIES),
-        };
+        let stars = read_stars(words).map(|stars| Quality::Stars(stars, Rater::Anybody));
+        let quality = stars.or_else(|| look_up(words, &QUALITIES));
 
         quality
             .map(Self::Quality)
             .or_else(|| is_among(words, UNRATED).then_some(Self::Unrated(Rater::Anybody)))
+            .or_else(|| is_among(words, UNCAPTIONED).then_some(Self::Uncaptioned))
             .or_else(|| Self::read_with_rater(words, members))
             .or_else(|| Date::read(folded, typed_count == 1).map(Self::Date))
             .or_else(|| Period::read(folded, today).map(Self::Period))
             .or_else(|| Span::read(folded, typed_count, today).map(Self::Span))
     }
 
-    /// Reads `rated by ben` and `unrated by me`.
+    /// Reads `rated by ben`, `4 stars by ben` and `unrated by me`.
     fn read_with_rater(words: &str, members: &[String]) -> Option<Self> {
         let (verb, name) = BY.iter().find_map(|by| words.split_once(by))?;
-        if is_among(verb, RATED_WORDS) {
+        let before_rated = verb.rsplit_once(' ').filter(|(_, last)| is_among(last, RATED_WORDS));
+        let stars = before_rated.map_or(verb, |(stars, _)| stars);
+
+        if let Some(stars) = read_stars(stars).or(is_among(stars, FAVOURITES).then_some(5)) {
+            Rater::read(name, members).map(|rater| Self::Quality(Quality::Stars(stars, rater)))
+        } else if is_among(verb, RATED_WORDS) {
             Rater::read(name, members).map(|rater| Self::Quality(Quality::Rated(rater)))
         } else if is_among(verb, UNRATED) {
             Rater::read(name, members).map(Self::Unrated)
@@ -135,7 +148,8 @@ impl Meaning {
     /// of Ben's with the tag `rated`.
     pub(super) fn is_phrase(&self) -> bool {
         match self {
-            Self::Span(_) | Self::Quality(Quality::Rated(_)) => true,
+            Self::Span(_) | Self::Quality(Quality::Rated(_)) | Self::Uncaptioned => true,
+            Self::Quality(Quality::Stars(_, Rater::Member(_))) => true,
             Self::Unrated(rater) => *rater != Rater::Anybody,
             Self::Date(_) | Self::Period(_) | Self::Quality(_) => false,
         }
@@ -146,6 +160,7 @@ impl Meaning {
         match self {
             Self::Quality(quality) => Some(*quality),
             Self::Unrated(rater) => Some(Quality::Rated(*rater)),
+            Self::Uncaptioned => Some(Quality::Captioned),
             Self::Date(_) | Self::Period(_) | Self::Span(_) => None,
         }
     }
@@ -153,7 +168,8 @@ impl Meaning {
     pub(super) fn field(&self) -> Field {
         match self {
             Self::Date(_) | Self::Period(_) | Self::Span(_) => Field::Date,
-            Self::Quality(Quality::Stars(_) | Quality::Rated(_)) | Self::Unrated(_) => Field::Stars,
+            Self::Quality(Quality::Stars(..) | Quality::Rated(_)) | Self::Unrated(_) => Field::Stars,
+            Self::Uncaptioned => Field::Caption,
             Self::Quality(_) => Field::Kind,
         }
     }
@@ -163,10 +179,10 @@ impl Meaning {
         match self {
             Self::Date(_) => is_plain_word_too(folded),
             Self::Period(period) => period.is_of_every_year(),
-            Self::Span(_) | Self::Unrated(_) => false,
+            Self::Span(_) | Self::Unrated(_) | Self::Uncaptioned => false,
             // Not every file tells that it is a selfie or a screenshot, and a panorama is also a view.
             Self::Quality(quality) => {
-                !matches!(quality, Quality::Film | Quality::Stars(_) | Quality::Rated(_))
+                !matches!(quality, Quality::Film | Quality::Stars(..) | Quality::Rated(_))
             }
         }
     }
@@ -185,11 +201,26 @@ impl Meaning {
             Self::Quality(Quality::Screenshot) => "screenshots".to_owned(),
             Self::Quality(Quality::Film) => "videos".to_owned(),
             Self::Quality(Quality::Raw) => "RAW files".to_owned(),
-            Self::Quality(Quality::Stars(5)) => "rated 5".to_owned(),
-            Self::Quality(Quality::Stars(stars)) => format!("rated {stars} or better"),
+            Self::Quality(Quality::Stars(stars, rater)) => {
+                let at_least = if *stars == 5 { "" } else { " or better" };
+                let by = if *rater == Rater::Anybody {
+                    String::new()
+                } else {
+                    format!(" by {}", rater.text(members))
+                };
+                format!("rated {stars}{at_least}{by}")
+            }
+            Self::Quality(Quality::Captioned) => "has a caption".to_owned(),
+            Self::Uncaptioned => "has no caption".to_owned(),
             Self::Quality(Quality::Rated(rater)) => format!("has stars from {}", rater.text(members)),
             Self::Unrated(Rater::Anybody) => "rated by nobody".to_owned(),
             Self::Unrated(rater) => format!("not rated by {}", rater.text(members)),
         }
     }
+}
+
+/// Reads `4 stars`.
+fn read_stars(words: &str) -> Option<u8> {
+    let (number, _) = words.split_once(' ').filter(|(_, word)| is_among(word, STARS))?;
+    look_up(number, &NUMBERS)
 }

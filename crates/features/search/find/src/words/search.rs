@@ -392,6 +392,7 @@ impl Catalog {
                 Meaning::Span(span) => span.has(day),
                 Meaning::Quality(quality) => has(picture as u32, *quality),
                 Meaning::Unrated(rater) => !has(picture as u32, Quality::Rated(*rater)),
+                Meaning::Uncaptioned => !has(picture as u32, Quality::Captioned),
             };
             if is_meant {
                 score.note(meaning.field(), Fit::Whole);

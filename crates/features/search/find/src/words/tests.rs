@@ -111,7 +111,7 @@ fn search_among(pictures: &[(u64, &str)], text: &str) -> Answer {
     catalog.set_southern(&[0]);
     catalog.add_label(Field::Place, ["Sydney", "Sídney"], vec![0]);
     let has = |picture, quality| match quality {
-        Quality::Stars(stars) => picture >= u32::from(stars),
+        Quality::Stars(stars, _) => picture >= u32::from(stars),
         kind => (picture, kind) == (0, Quality::Film),
     };
     catalog.answer(&Query::parse(text).unwrap().asked_on(20210301), &has)

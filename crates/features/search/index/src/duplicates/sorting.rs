@@ -37,7 +37,7 @@ pub(super) async fn sort(
 ) -> Result<(), Failure> {
     let total = crowds.iter().map(|crowd| crowd.len() as u64).sum();
     let files: Vec<_> = crowds.iter().flatten().map(|it| it.0.file).collect();
-    let _ = progress.try_send(Progress::new("comparing", 0, total, "images"));
+    let _ = progress.try_send(Progress::new("comparing", 0, total, "files"));
     crate::index::update_files_in(handle, scope, Kind::Camera, &files).await?;
     let index = index::of(handle);
     let rows = blocking(move || index.cameras.get(&files)).await;
@@ -48,7 +48,7 @@ pub(super) async fn sort(
     let done = AtomicU64::new(0);
     let count_file = || {
         let done = done.fetch_add(1, Ordering::Relaxed);
-        let _ = progress.try_send(Progress::new("comparing", done, total, "images"));
+        let _ = progress.try_send(Progress::new("comparing", done, total, "files"));
     };
 
     let decoders = Arc::new(handle.decoder.series());

@@ -319,7 +319,7 @@ impl Filling<'_> {
             Kind::Vector => "indexing",
         };
         if let Pace::Command(progress) = self.pace {
-            let _ = progress.try_send(Progress::new(doing, done as u64, total as u64, "images"));
+            let _ = progress.try_send(Progress::new(doing, done as u64, total as u64, "files"));
         }
     }
 
@@ -351,7 +351,7 @@ async fn pull_cameras(handle: &Handle, album: AlbumId) {
 /// Takes the vectors that members have.
 pub(crate) async fn pull_vectors(handle: &Handle, album: AlbumId, progress: &ProgressSender) {
     let report = |count: usize| {
-        let doing = format!("taking the index of {count} images from members");
+        let doing = format!("taking the index of {count} files from members");
         let _ = progress.try_send(Progress::new(doing, 0, 0, "nothing"));
     };
     until_stopped(progress, sharing::pull_vectors(handle, album, report)).await;

@@ -14,14 +14,13 @@ use commands_core::common::further_copies::{FurtherPlace, FurtherReport};
 use commands_core::common::recoverable::Recoverable;
 use commands_core::common::safety::{Risk, RiskKind, Safety};
 use commands_core::prelude::*;
-use commands_core::selection::twins::photo_of_edit;
 
 const ADD_VAULT: &str = "\0/addVault PLACE --all-albums";
 
 /// What one album knows of one of its files.
 struct Whereabouts {
     file: BlobHash,
-    /// The file itself, or for an edit its original.
+    /// The top of its photo, once all albums are known.
     photo: BlobHash,
     /// The album's position in the list of those that are counted.
     album: usize,
@@ -78,11 +77,10 @@ impl<'a> SafetyCount<'a> {
         }
 
         let is_lost = !has_place && entry.view().is_some_and(|view| losses.is_lost(&view));
-        let version = outline.is_version.then(|| entry.view()).flatten();
-        let photo = version.and_then(|view| photo_of_edit(self.albums[self.albums.len() - 1], &view.image));
+
         self.files.push(Whereabouts {
             file: outline.file,
-            photo: photo.unwrap_or(outline.file),
+            photo: outline.file,
             album: self.albums.len() - 1,
             verdict: *verdict,
             is_lost,
@@ -101,7 +99,10 @@ impl<'a> SafetyCount<'a> {
         });
         files.dedup_by_key(|found| found.file);
 
-        // A photo and its edits count once, and are as safe as the least safe of them.
+        let photos = node::photos::Photos::new(node, albums.clone(), true);
+        files.iter_mut().for_each(|found| found.photo = photos.top_of(found.file));
+
+        // A photo is as safe as the least safe of its files.
         if files.iter().any(|found| found.photo != found.file) {
             let has_second_place =
                 |found: &Whereabouts| copies.second_place(&found.file, &found.verdict).is_some();

@@ -136,7 +136,7 @@ fn missing_in(node: &Snapshot, album: &Album) -> (Vec<ImageView>, usize) {
 
 fn loss_text(album: &Album, lost: &[ImageView], recoverable: &[ImageView]) -> String {
     let album = shorten(album.name(), IMAGE_NAME_COLUMNS);
-    let count = |views: &[ImageView]| human::count(views.len() as u64, "photo", "photos");
+    let count = |views: &[ImageView]| human::files(views.len() as u64);
     let names = |views: &[ImageView]| {
         let names: Vec<String> = views.iter().map(|view| view.name.clone()).collect();
         human::list_names(&names, LOST_NAMED)

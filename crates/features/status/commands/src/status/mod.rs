@@ -504,12 +504,12 @@ impl NodeState {
             Some(machine) => format!("{central}, on {machine}"),
             None => central,
         };
-        let images = |count| human::count(count, "image", "images");
+        let images = |count| human::files(count);
         let set_aside = match self.set_aside {
             0 => String::new(),
             n => format!(
                 "{}{}, kept until you type \0/deleteSetAside; see \0/storage",
-                human::count(n, "file", "files"),
+                human::files(n),
                 self.set_aside_bytes.map(|bytes| format!(" ({})", human::bytes(bytes))).unwrap_or_default()
             ),
         };

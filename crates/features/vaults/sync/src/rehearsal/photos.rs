@@ -182,10 +182,10 @@ impl Plan {
 
         lost_names.sort();
         if !lost_names.is_empty() {
-            let count = human::count(lost_names.len() as u64, "photo", "photos");
+            let count = human::files(lost_names.len() as u64);
             result.fault = Some(format!("{count}: {}", human::list_names(&lost_names, LOST_NAMED)));
         } else if lost_others > 0 {
-            let count = human::count(lost_others, "file", "files");
+            let count = human::files(lost_others);
             result.fault = Some(format!("{count} of the previews or the trash"));
         }
         result.shortfall = self.shortfall(&result, others_not_stored, expected.previews_only);
@@ -194,12 +194,12 @@ impl Plan {
 
     fn shortfall(&self, result: &Rehearsal, others_not_stored: u64, previews_only: bool) -> Option<String> {
         if result.photos_not_stored > 0 && !previews_only {
-            let count = human::count(result.photos_not_stored, "photo that is", "photos that are");
+            let count = human::count(result.photos_not_stored, "file that is", "files that are");
             Some(format!("{count} not stored there"))
         } else if result.lacks_new_changes {
             Some("the newest changes".to_owned())
         } else if others_not_stored > 0 {
-            Some(format!("{} of the previews or the trash", human::count(others_not_stored, "file", "files")))
+            Some(format!("{} of the previews or the trash", human::files(others_not_stored)))
         } else {
             self.restored.has_incomplete_log().then(|| "a file of the log, which is incomplete".to_owned())
         }

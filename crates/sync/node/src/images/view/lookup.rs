@@ -18,6 +18,9 @@ const ID_DIGITS_MIN: usize = 6;
 /// The label by which a prompt says that it is in no album, whichever album is the current one. No name has a control character.
 pub const NO_ALBUM: &str = "\0no album";
 
+/// The label of the album in which this run has written a person's last command, or else of the current one.
+pub const LAST_CHANGED_ALBUM: &str = "\0last changed album";
+
 impl Snapshot {
     /// Like [`Self::album_id`], but returns the album. Also fails with `unreachable` if nothing of it has arrived yet.
     pub fn album(&self, label: Option<&str>) -> Result<&Album, Failure> {
@@ -39,6 +42,14 @@ impl Snapshot {
         let label = match label {
             None => return self.current_album.ok_or_else(none_entered),
             Some(NO_ALBUM) => return Err(none_entered()),
+            Some(LAST_CHANGED_ALBUM) => {
+                return self
+                    .handle
+                    .command_order
+                    .last_album()
+                    .or(self.current_album)
+                    .ok_or_else(none_entered);
+            }
             Some(label) => label,
         };
 
@@ -221,7 +232,7 @@ pub fn similar_image_hint(typed: &str, mut names: Vec<String>, otherwise: &str) 
 /// The failure for a name that several images have. `names` tell them apart: longer names or hashes.
 pub fn ambiguous_name_failure(name: &str, names: Vec<String>) -> Failure {
     let hint = format!("give one of: {}", names.join(", "));
-    Failure::new(Code::Ambiguous, format!("{name:?} could be {} images", names.len()), hint)
+    Failure::new(Code::Ambiguous, format!("{name:?} could be {} files", names.len()), hint)
 }
 
 #[cfg(test)]

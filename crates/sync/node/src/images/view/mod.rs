@@ -21,7 +21,10 @@ use crate::stacks::StackPlace;
 
 #[doc(inline)]
 pub use crate::custody::Losses;
-pub use lookup::{NO_ALBUM, NamedAlbum, ambiguous_name_failure, image_named, pick_album, pick_album_here};
+pub use lookup::{
+    LAST_CHANGED_ALBUM, NO_ALBUM, NamedAlbum, ambiguous_name_failure, image_named, pick_album,
+    pick_album_here,
+};
 pub use lookup::{similar_image_hint, unique_name};
 pub use words::{CommentEntry, comment_entries, describe};
 
@@ -59,6 +62,9 @@ pub struct ImageEntry {
     pub stack: Option<Box<StackPlace>>,
     /// For a version: name of its original, if that is in the album.
     pub source: Option<String>,
+    /// In a list, for a version whose original has left the album: the name that this had.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub removed_source: Option<String>,
     /// For a version: its recipe in normal form.
     pub recipe: Option<String>,
     /// For a version: whether its recipe gives this file; `null` if that was not checked here.
@@ -110,6 +116,23 @@ fn is_zero(degrees: &u16) -> bool {
     *degrees == 0
 }
 
+/// Finding the name of a removed file may read the whole album, so all are found at once.
+fn name_removed_sources(album: &Album, entries: &mut [ImageEntry]) {
+    let removed_source = |entry: &ImageEntry| {
+        BlobHash::from_hex(entry.version_of.as_ref().filter(|_| entry.source.is_none())?)
+    };
+
+    let files: std::collections::BTreeSet<BlobHash> = entries.iter().filter_map(removed_source).collect();
+    if files.is_empty() {
+        return;
+    }
+
+    let names = album.names_of(&files);
+    for entry in entries {
+        entry.removed_source = removed_source(entry).and_then(|file| names.get(&file).cloned());
+    }
+}
+
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Rating {
     /// The average; `null` if nobody has rated the image.
@@ -156,7 +179,9 @@ impl Snapshot {
             let author = authors.entry(view.added_by).or_insert_with(|| self.name_of(&view.added_by));
             self.image_entry_by(album, view, author.clone(), &holdings)
         };
-        views.into_iter().map(entry).collect()
+        let mut entries: Vec<ImageEntry> = views.into_iter().map(entry).collect();
+        name_removed_sources(album, &mut entries);
+        entries
     }
 
     fn image_entry_by(
@@ -197,6 +222,7 @@ impl Snapshot {
             version_of: version.map(|version| version.source.hex()),
             stack: None,
             source: source.map(|source| source.name),
+            removed_source: None,
             recipe: version.map(|version| version.recipe.clone()),
             verified: version.and_then(|version| self.findings.get(version, &image.hash)),
             damaged: image.damaged,

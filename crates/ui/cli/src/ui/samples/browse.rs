@@ -14,7 +14,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         owner: "alice".into(),
         description: None,
         cover: Some(AlbumCover { hash: HASH.parse().unwrap(), turn: 90 }),
-        count: 3,
+        count: super::photos(3),
         first: Some("2019-03-02".into()),
         last: Some("2024-07-14".into()),
         role: "owner".into(),
@@ -93,7 +93,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("changed-photos", Reply::new(changed)),
         (
             "whole-trash",
-            Reply::new(TrashContents { photos: vec![photo], removed: 1, moved: 0, albums: Vec::new() }),
+            Reply::new(TrashContents {
+                photos: vec![photo],
+                removed: super::photos(1),
+                moved: super::photos(0),
+                albums: Vec::new(),
+            }),
         ),
         ("set-aside-list", Reply::new(SetAsideList { folders: vec![set_aside] })),
         ("contact-sheet", Reply::new(sheet)),

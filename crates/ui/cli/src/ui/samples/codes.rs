@@ -159,6 +159,7 @@ fn joined(role: &str, registered: bool) -> JoinedAlbum {
         role: role.into(),
         members: 3,
         images: 12,
+        photos: super::photos(12),
         session: registered.then_some(session),
         already: false,
     }

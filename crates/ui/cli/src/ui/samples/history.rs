@@ -18,7 +18,7 @@ fn named(name: &str) -> NamedImage {
 
 /// `count` may be larger than the list, which has only the first names.
 fn names(first: &[&str], count: u64) -> ImageNames {
-    ImageNames { count, images: first.iter().map(|name| named(name)).collect() }
+    ImageNames { count, photos: super::photos(count), images: first.iter().map(|name| named(name)).collect() }
 }
 
 fn version() -> ImageNames {
@@ -27,7 +27,7 @@ fn version() -> ImageNames {
         recipe: Some(HOSTILE_TEXT.into()),
         ..named("dusk.jpg")
     };
-    ImageNames { count: 1, images: vec![made] }
+    ImageNames { count: 1, photos: super::photos(0), images: vec![made] }
 }
 
 fn entry(user: &str, did: Vec<Effect>) -> LogEntry {
@@ -47,7 +47,14 @@ fn entry(user: &str, did: Vec<Effect>) -> LogEntry {
 }
 
 fn rated(stars: Option<u8>, before: Option<u8>) -> Effect {
-    Effect::Rated { name: "sunset.jpg".into(), hash: HASH.parse().unwrap(), stars, before, count: None }
+    Effect::Rated {
+        name: "sunset.jpg".into(),
+        hash: HASH.parse().unwrap(),
+        stars,
+        before,
+        count: None,
+        photos: super::photos(1),
+    }
 }
 
 pub(super) fn log() -> History {
@@ -254,14 +261,6 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 )]
                 .into(),
                 ..Replicas::default()
-            }),
-        ),
-        (
-            "last change",
-            Reply::new(UndoTarget {
-                album_id: OTHER_HASH.parse().unwrap(),
-                label: "trip".into(),
-                command: Some(HASH.into()),
             }),
         ),
         (

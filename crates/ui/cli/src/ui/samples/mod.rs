@@ -69,6 +69,7 @@ fn shares() -> Vec<Share> {
 
 pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
     ImageEntry {
+        removed_source: None,
         albums: Vec::new(),
         name: name.into(),
         hash: hash.parse().unwrap(),
@@ -156,6 +157,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             role: if created { "owner" } else { "contributor" }.into(),
             members: 3,
             images: 12,
+            photos: photos(12),
             distinct: None,
             created,
             deleted: false,
@@ -232,6 +234,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 here: true,
                 current: true,
                 images: Some(12),
+                photos: Some(photos(12)),
                 distinct: None,
                 about: albums::about(),
                 links: Vec::new(),
@@ -244,6 +247,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 here: false,
                 current: false,
                 images: None,
+                photos: None,
                 distinct: None,
                 about: AboutAlbum::default(),
                 links: Vec::new(),
@@ -344,6 +348,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let rated_many = |stars| {
         let image = |name| RatedEntry { name, hash: HASH.parse().unwrap(), rating: rating(stars) };
         Reply::new(RatedImages {
+            photos: photos(2),
             album: album(),
             stars,
             rated: [evil(), "b.jpg".into()].map(image).into(),
@@ -396,6 +401,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         (
             "removed many",
             Reply::new(RemovedImages {
+                photos: photos(2),
                 album: album(),
                 removed: [evil(), "b.jpg".into()]
                     .map(|name| RemovedEntry { name, hash: HASH.parse().unwrap() })
@@ -769,4 +775,9 @@ fn verified(verified: Option<bool>, differs: Option<Difference>, why: Option<Str
 
 fn checked() -> HomeReport {
     HomeReport { images: 12, image_bytes: 7_400_000, ops: 40, settings: 9, ..HomeReport::default() }
+}
+
+/// Only `node::photos` can count photos, but a reply can be read.
+fn photos(count: u64) -> node::photos::PhotoCount {
+    serde_json::from_value(count.into()).unwrap()
 }

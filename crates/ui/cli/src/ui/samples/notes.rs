@@ -18,6 +18,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
             album: evil(),
             field,
             id: None,
+            photos: super::photos(changed.len() as u64),
             changed,
             unchanged: vec![evil()],
             undated: Vec::new(),
@@ -71,7 +72,10 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         carried: Default::default(),
         recoverable: Vec::new(),
     };
-    let tags = vec![TagCount { tag: evil(), images: 1 }, TagCount { tag: "beach".into(), images: 1_204 }];
+    let tags = vec![
+        TagCount { tag: evil(), images: 1, photos: super::photos(1) },
+        TagCount { tag: "beach".into(), images: 1_204, photos: super::photos(1_204) },
+    ];
     let years =
         vec![YearCount { year: 2024, images: 1_207, months: [3, 0, 0, 0, 0, 0, 1_200, 4, 0, 0, 0, 0] }];
     let list = CommentList {

@@ -7,15 +7,23 @@ pub(in crate::ui) fn notices() -> Vec<Notice> {
     let s = str::to_owned;
     let (name, hash) = (|| s("sunset.jpg"), || s(HASH));
     let news = vec![
-        News::ImageAdded { name: name(), hash: hash(), author: s("alice"), version_of: None, recipe: None },
         News::ImageAdded {
+            beneath: false,
+            name: name(),
+            hash: hash(),
+            author: s("alice"),
+            version_of: None,
+            recipe: None,
+        },
+        News::ImageAdded {
+            beneath: true,
             name: s(HOSTILE_TEXT),
             hash: hash(),
             author: s(HOSTILE_TEXT),
             version_of: Some(s(OTHER_HASH)),
             recipe: Some(s("sepia")),
         },
-        News::ImageRemoved { name: name(), hash: hash(), author: s("alice"), by: s("bob") },
+        News::ImageRemoved { beneath: false, name: name(), hash: hash(), author: s("alice"), by: s("bob") },
         News::BytesReady { name: name(), hash: hash(), author: s("alice"), size: 1_250_000, rebuilt: false },
         News::BytesReady { name: name(), hash: hash(), author: s("bob"), size: 671_000, rebuilt: true },
         News::VersionFalse {

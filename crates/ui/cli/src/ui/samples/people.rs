@@ -32,6 +32,7 @@ fn member(user: &str, role: &str, by: Option<&str>, images: u64) -> Member {
         added_by: by.map(str::to_owned),
         added: Some("2026-11-20T18:12:44.123Z".into()),
         images,
+        photos: super::photos(images),
     }
 }
 

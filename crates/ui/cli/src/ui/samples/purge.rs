@@ -34,6 +34,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let devices = || states.iter().map(|(user, state)| device(user, state)).collect();
     let delay = 7 * 86_400;
     let purge = PurgeEntry {
+        change: None,
         id: HASH.into(),
         user: "alice".into(),
         at: AT.into(),

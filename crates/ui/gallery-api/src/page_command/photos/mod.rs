@@ -130,7 +130,7 @@ impl PhotoChange {
             return Ok(Reply::new(report));
         };
         if let Some((album, command)) = prepared.first().zip(report.commands.pop()) {
-            runner.carry_out(Undo { command: Some(command) }.in_album(Some((*album).into())).into()).await?;
+            runner.carry_out(Undo::of(command).in_album(Some((*album).into())).into()).await?;
         }
         Err(failure)
     }

@@ -1,7 +1,11 @@
 //! Decides which albums get a command about some photos, and reads the command once for each of them.
 
+use albums_commands::images::forget_stars::ForgetStars;
 use crdt::ImageView;
-use node::photos::photo::Photo;
+use crdt::note::is_same_tag;
+use node::photos::details::{Albums, Detail};
+use node::photos::photo::{HEART_STARS, Photo};
+use node::photos::stars::albums_with_own_stars;
 use node::stacks;
 use serde_json::{Value, json};
 
@@ -16,22 +20,23 @@ use commands_core::common::transfers::has_other_members;
 use commands_core::page::entries::entries_with_hashes;
 use commands_core::page::input::{PageFields, PageInput, refusal};
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::{library, library_with, own_entry};
+use commands_core::selection::all_albums::own_entry;
 use commands_core::selection::image_choice::view_of_removed;
 use commands_core::selection::page_image::PageImage;
 use editing_commands::editing::versions::upright::depends_on_turn;
+use node::photos::{library, library_with};
 
 /// Which of a photo's albums a command goes to.
 #[derive(Clone, Copy, PartialEq)]
 pub(in crate::page_command) enum Reach {
-    /// The one whose picture and words the list in sight shows. Words are meant for the members of one album.
+    /// The one whose picture the list in sight shows.
     Own,
     /// All but that one. The field `elsewhere` of a filter asks for them.
     Others,
     /// Those of the list in sight: one album, or all.
     List,
-    /// All, whichever list is in sight.
-    Library,
+    /// Those that the field `albums` names, whichever list is in sight.
+    Named,
     /// Those that it has left by the removals that the Trash has listed.
     Trash,
 }
@@ -39,12 +44,23 @@ pub(in crate::page_command) enum Reach {
 impl Reach {
     /// `None` for a command that needs an album.
     pub(in crate::page_command) fn of(command: &str) -> Option<Self> {
-        Some(match command {
-            "tag" | "untag" | "name-person" | "filter" | "copy-image" | "move-image" => Reach::Own,
-            "rate" | "set-place" | "remove" => Reach::List,
-            "turn" | "set-date" | "take-heart-back" => Reach::Library,
-            "restore" | "purge" => Reach::Trash,
+        let detail = match command {
+            "set-date" => Detail::Date,
+            "set-place" => Detail::Place,
+            "turn" => Detail::Turn,
+            "caption" => Detail::Caption,
+            "tag" | "untag" => Detail::Tags,
+            "name-person" | "unname-person" => Detail::People,
+            "rate" | "take-heart-back" => Detail::Stars,
+            "filter" => Detail::Edit,
+            "copy-image" | "move-image" => return Some(Reach::Own),
+            "remove" => return Some(Reach::List),
+            "restore" | "purge" => return Some(Reach::Trash),
             _ => return None,
+        };
+        Some(match detail.rule().changed_in {
+            Albums::All => Reach::List,
+            Albums::One => Reach::Own,
         })
     }
 }
@@ -56,6 +72,7 @@ struct Wish<'a> {
     reach: Reach,
     /// The albums of the list in sight. The field `list` has the id of its album, unless it is Photos.
     list: Vec<&'a Album>,
+    is_photos: bool,
     /// For `Reach::Trash`: by the hash of each photo, the ids of its removals that are meant.
     removals: BTreeMap<String, Vec<String>>,
     /// For a purge: by the id of each album, the fingerprint of the question that the user has agreed to.
@@ -75,6 +92,7 @@ impl PhotoChange {
     ) -> Result<Work> {
         let node = page.node;
         let list_id: Option<String> = page.get("list")?;
+        let is_photos = list_id.is_none();
         let (list, mut albums) = match list_id.map(|id| node.album(Some(&id))).transpose()? {
             Some(album) => (vec![album], library_with(node, album)),
             None => (library(node).collect(), library(node).collect()),
@@ -88,7 +106,7 @@ impl PhotoChange {
         let reach = match command {
             "filter" if page.get("elsewhere")? => Reach::Others,
             // An edit goes where the user was told, also if a box has given the photo another own album since.
-            "filter" if album_ids.is_some() => Reach::Library,
+            "filter" if album_ids.is_some() => Reach::Named,
             _ => reach,
         };
 
@@ -99,6 +117,7 @@ impl PhotoChange {
             command,
             reach,
             list,
+            is_photos,
             removals: page.get("removals")?,
             listed: page.get("listed")?,
             takes_all_comments: page.get("all_comments")?,
@@ -167,6 +186,10 @@ impl Wish<'_> {
             parts.push(Part { purpose: Purpose::Refusal, ..self.part(album, Some(views))? });
         }
 
+        if self.is_photos && matches!(self.command, "rate" | "take-heart-back") {
+            parts.extend(self.stars_left_behind(chosen));
+        }
+
         let is_gone = |image: &&PageImage| match self.reach {
             Reach::Trash => !found.contains(&image.hash),
             _ => Photo::among(&self.list, image.hash.0).holders().next().is_none(),
@@ -198,11 +221,31 @@ impl Wish<'_> {
         }
     }
 
+    /// Takes the user's stars back in the albums that these photos have left, since Photos would go on showing them.
+    fn stars_left_behind(&self, chosen: &[PageImage]) -> Vec<Part> {
+        let mut parts = Vec::new();
+        for album in albums_with_own_stars(self.node) {
+            let is_left_behind = |photo: &&PageImage| {
+                let has_stars = self.node.rating(album, &photo.hash).mine.is_some();
+                has_stars && (album.is_deleted() || !album.has_file(&photo.hash))
+            };
+            let photos: Vec<PageImage> = chosen.iter().filter(is_left_behind).cloned().collect();
+
+            if !photos.is_empty() {
+                let files = photos.iter().map(|photo| photo.hash).collect();
+                let work = Work::Request(ForgetStars { files }.in_album(Some(album.id().into())).into());
+                parts.push(Part { album: album.id(), photos, work, purpose: Purpose::Change });
+            }
+        }
+        parts
+    }
+
     /// The entries of the chosen photos that the command reaches in this album.
     fn entries_in(&self, album: &Album, chosen: &[PageImage]) -> Vec<ImageView> {
         let is_listed = self.list.iter().any(|listed| listed.id() == album.id());
         if self.reach == Reach::Trash {
-            let mut gone = if is_listed { album.gone() } else { Vec::new() };
+            let mut gone =
+                if is_listed { node::photos::trash::entries(self.node, album) } else { Vec::new() };
             let hashes: BTreeSet<BlobHash> = chosen.iter().map(|image| image.hash.0).collect();
             gone.retain(|view| hashes.contains(&view.image.hash));
 
@@ -225,7 +268,7 @@ impl Wish<'_> {
                 Reach::Own => is_own,
                 Reach::Others => !is_own,
                 Reach::List => is_listed,
-                Reach::Library | Reach::Trash => true,
+                Reach::Named | Reach::Trash => true,
             };
             if is_reached { album.images_of_blob(file) } else { Vec::new() }
         };
@@ -247,7 +290,14 @@ impl Wish<'_> {
             "copy-image" => destination().is_none_or(|to| !to.has_file(&file)),
             "move-image" => destination().is_none_or(|to| to.id() != album.id()),
             // The stars in the other albums stay.
-            "take-heart-back" => Photo::among(&[album], file).has_heart_of(self.node.user()),
+            "take-heart-back" => self.node.rating(album, &file).mine == Some(HEART_STARS),
+            // An album that lacks the word would refuse.
+            "untag" if self.is_photos => {
+                let stacks = stacks::current(self.node, album);
+                let mut files = [file].into_iter().chain(stacks.others([file], stacks::Reach::Beneath));
+                files.any(|file| album.tags(&file).any(|tag| is_same_tag(tag, self.text("word"))))
+            }
+            "unname-person" if self.is_photos => album.people().named(self.text("person")).is_some(),
             _ => true,
         }
     }
@@ -257,7 +307,7 @@ impl Wish<'_> {
         let mut fields = self.fields.clone();
         let mut set = |name: &str, value| drop(fields.0.insert(name.to_owned(), value));
         match self.command {
-            "turn" | "set-date" | "set-place" => {
+            "turn" | "set-date" => {
                 set("in_sight", json!(self.in_sight(self.command, views.unwrap_or_default())))
             }
             // No other album has a new photo, so it cannot follow their corrections later.
@@ -268,6 +318,7 @@ impl Wish<'_> {
             // What the user has written in a private album was meant for nobody else.
             "copy-image" | "move-image" => {
                 let unasked = if has_other_members(self.node, album) { "own" } else { "none" };
+                set("among_all", json!(self.is_photos));
                 set("comments", json!(if self.takes_all_comments { "all" } else { unasked }));
             }
             "restore" if self.list.len() > 1 && !self.fields.0.contains_key("album_choice") => {
@@ -322,17 +373,19 @@ impl Wish<'_> {
         self.fields.0.get(field) == Some(&Value::Bool(true))
     }
 
+    fn text(&self, field: &str) -> &str {
+        self.fields.0.get(field).and_then(Value::as_str).unwrap_or_default().trim()
+    }
+
     /// Those of the photos whose albums disagree about what the command corrects. It starts from what the list shows of them.
     fn in_sight(&self, command: &str, views: &[ImageView]) -> InSight {
-        let albums: Vec<&Album> = library(self.node).chain(self.list.iter().copied()).collect();
         let is_disputed = |file: &BlobHash| {
             let taken = |album: &Album| Photo::among(&[album], *file).taken();
             let agree = |one: &Album, other: &Album| match command {
                 "turn" => one.turn(file) == other.turn(file),
-                "set-date" => taken(one) == taken(other),
-                _ => one.place(file) == other.place(file),
+                _ => taken(one) == taken(other),
             };
-            let holders: Vec<&Album> = Photo::among(&albums, *file).holders().collect();
+            let holders: Vec<&Album> = Photo::among(&self.list, *file).holders().collect();
             holders.windows(2).any(|pair| !agree(pair[0], pair[1]))
         };
 

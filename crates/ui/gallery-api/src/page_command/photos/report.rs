@@ -2,6 +2,7 @@
 
 use crate::web::change_report::ChangeReport;
 use albums_commands::copying::CopiedImages;
+use albums_commands::images::rate_image::RatedImages;
 use albums_commands::notes::writing::NotedImages;
 use commands_core::prelude::*;
 use commands_core::printing::page::item_line;
@@ -36,6 +37,9 @@ pub struct ChangedPhotos {
     pub counted: BTreeMap<Hex<BlobHash>, BTreeSet<AlbumId>>,
     #[serde(skip)]
     pub last_files: BTreeSet<BlobHash>,
+    /// The files of a purge of which one album knows a copy elsewhere, whatever the other albums know.
+    #[serde(skip)]
+    pub copied_files: BTreeSet<BlobHash>,
 }
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -121,17 +125,24 @@ impl ChangedPhotos {
             }
         } else if let Some(noted) = reply.get::<NotedImages>() {
             self.count(album, among(noted.changed.iter().filter_map(|note| note.hash.as_ref()).collect()));
+        } else if reply.get::<RatedImages>().is_some() {
+            self.count(album, photos.iter().map(|photo| (&photo.hash, &photo.name)));
         } else if let Some(copied) = reply.get::<CopiedImages>() {
             let arrived = copied.copied.iter().chain(copied.already.iter().filter(|_| copied.moved));
             self.count(album, among(arrived.map(|image| &image.hash).collect()));
         } else if let Some(question) = reply.get::<PurgeQuestion>() {
             self.last_files.extend(&question.last_files);
-            self.last_copies = Some(self.last_files.len() as u64);
+            let last: BTreeSet<&BlobHash> = question.last_files.iter().collect();
+            self.copied_files
+                .extend(question.images.iter().map(|image| image.hash.0).filter(|file| !last.contains(file)));
+            self.last_copies = Some(self.last_files.difference(&self.copied_files).count() as u64);
             if let Some(listed) = self.in_album(album) {
                 listed.fingerprint = Some(question.fingerprint.clone());
             }
         } else if let Some(purged) = reply.get::<PurgedImages>() {
-            self.count(album, purged.purged.iter().map(|image| (&image.hash, &image.name)));
+            let has_photos = purged.purged.iter().any(|image| !image.is_version);
+            let counted = purged.purged.iter().filter(|image| !has_photos || !image.is_version);
+            self.count(album, counted.map(|image| (&image.hash, &image.name)));
             *self.left_in_trash.get_or_insert(0) += purged.left;
         }
 
@@ -182,10 +193,7 @@ impl Show for ChangedPhotos {
 
         let notes =
             self.failed.iter().map(|photo| item_line(&photo.name, &photo.message, &photo.hint)).collect();
-        let next = self
-            .undo_in
-            .as_ref()
-            .map(|album| format!("\0/undo --album {} takes all of it back", clean(&quote_if_needed(album))));
+        let next = self.commands.first().map(|_| "\0/undo takes all of it back".to_owned());
         Page { out, notes, next }
     }
 

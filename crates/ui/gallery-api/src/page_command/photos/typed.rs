@@ -2,6 +2,7 @@
 //!
 //! Effects of `InAllAlbums`: part of `remove-image`.
 
+use albums_commands::notes::own_captions::OwnCaptions;
 use crdt::Found;
 use crdt::story::GoneView;
 use node::images::pattern::Pattern;
@@ -66,7 +67,9 @@ impl InAllAlbums {
     ) -> Result<Reply> {
         let (album, typed) = (Some(ALL_ALBUMS.into()), self.clone());
         let meant = Meant::by(node, album.clone()).await?;
-        let (photos, fields) = meant.read(node, move |shelf| typed.into_page_fields(shelf)).await?;
+        let (photos, fields, own_captions) =
+            meant.read(node, move |shelf| typed.into_page_fields(shelf)).await?;
+        own_captions.ask()?;
 
         let mut asked = Request::from(self.clone());
         let runner = Runner { carry_out, node, progress_sender, agreed: agreed.clone() };
@@ -88,7 +91,7 @@ impl InAllAlbums {
         change.work(&runner).await.map_err(ask_for_whole)
     }
 
-    fn into_page_fields(self, shelf: &Shelf<'_>) -> Result<(Vec<PageImage>, PageFields)> {
+    fn into_page_fields(self, shelf: &Shelf<'_>) -> Result<(Vec<PageImage>, PageFields, OwnCaptions)> {
         let Self { command, mut fields, which } = self;
         let found = if command == "restore" {
             let (found, removals) = find_removed_photos(shelf, &which)?;
@@ -102,7 +105,12 @@ impl InAllAlbums {
         if found.is_empty() {
             return Err(Failure::new(Code::NotFound, "no photo matches", LISTS_HINT));
         }
-        Ok((found.iter().map(|(_, view)| page_image(view)).collect(), fields))
+
+        let views = found.iter().map(|(_, view)| view);
+        let caption = fields.0.get("words").and_then(|words| words[0].as_str());
+        let own_captions =
+            caption.map(|caption| OwnCaptions::among(shelf, views.clone(), caption)).unwrap_or_default();
+        Ok((views.map(page_image).collect(), fields, own_captions))
     }
 }
 

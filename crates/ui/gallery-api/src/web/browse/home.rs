@@ -3,6 +3,7 @@
 //! Effects of `HomeAlbums`: none.
 
 use node::account::called::NamesToShow;
+use node::photos::{PhotoCount, Photos};
 use node::timeline;
 
 use super::day_text;
@@ -35,8 +36,7 @@ pub struct AlbumCard {
     pub description: Option<String>,
     /// The image that the owner chose, or else the last taken.
     pub cover: Option<AlbumCover>,
-    /// A stack counts once.
-    pub count: u64,
+    pub count: PhotoCount,
     /// The first and the last day on which one of its images was taken.
     pub first: Option<String>,
     pub last: Option<String>,
@@ -128,7 +128,7 @@ fn card(node: &Snapshot, entry: AlbumEntry) -> Option<AlbumCard> {
         owner: entry.owner,
         description: entry.about.description,
         cover: cover.map(|file| AlbumCover { hash: file.into(), turn: album.turn(&file) }),
-        count: tops.len() as u64,
+        count: Photos::of_album(node, album).count(),
         first: dated.last().and_then(|top| day_text(top.day)),
         last: dated.first().and_then(|top| day_text(top.day)),
         role: entry.role,
@@ -162,7 +162,7 @@ fn members(node: &Snapshot, album: &Album) -> Vec<CardMember> {
 
 impl Show for AlbumCards {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let line = |album: &AlbumCard| format!("{} {}\n", shorten(&album.name, 64), album.count);
+        let line = |album: &AlbumCard| format!("{} {}\n", shorten(&album.name, 64), album.count.get());
         self.albums.iter().map(line).collect::<String>().into()
     }
 }

@@ -12,7 +12,6 @@ use std::collections::HashSet;
 use crdt::DatedFile;
 use crdt::note::is_same_tag;
 use node::images::pattern::Pattern;
-use node::photos::photo::Photo;
 use node::stacks::{PhotoPeople, Reach};
 use node::timeline::Timeline;
 
@@ -65,20 +64,43 @@ impl TimelineView {
         Ok(tops.iter().copied().filter(is_of_day).collect())
     }
 
-    /// The tops that are meant in at least one album, whatever their day.
+    /// The tops that are meant, whatever their day. Each condition may be met in another album.
     fn select_in_albums<'a>(&self, shelf: &'a Shelf<'_>) -> Result<Cow<'a, [DatedFile]>> {
-        let albums = shelf.albums.iter().zip(shelf.timelines());
-        let parts = albums.map(|(album, timeline)| self.select_in(shelf.node, album, timeline));
-        let mut parts = parts.collect::<Result<Vec<_>>>()?;
-        if parts.len() == 1 {
-            return Ok(parts.swap_remove(0));
+        let mut tops = match shelf.timelines() {
+            [timeline] => self.select_in(shelf.node, shelf.albums[0], timeline)?,
+            _ => Cow::Borrowed(shelf.tops()),
+        };
+
+        for condition in self.conditions().iter().filter(|_| shelf.albums.len() > 1) {
+            let mut files = HashSet::new();
+            for (album, timeline) in shelf.albums.iter().zip(shelf.timelines()) {
+                files.extend(condition.select_in(shelf.node, album, timeline)?.iter().map(|top| top.file));
+            }
+            tops = tops.iter().filter(|top| files.contains(&top.file)).copied().collect();
         }
-        if parts.iter().all(|part| matches!(part, Cow::Borrowed(_))) {
-            return Ok(Cow::Borrowed(shelf.tops()));
+
+        if self.favourites {
+            let hearts = shelf.hearts();
+            tops = tops.iter().filter(|top| hearts.contains(&top.file)).copied().collect();
         }
-        let files: HashSet<BlobHash> =
-            parts.iter().flat_map(|part| part.iter()).map(|top| top.file).collect();
-        Ok(shelf.tops().iter().filter(|top| files.contains(&top.file)).copied().collect())
+        Ok(tops)
+    }
+
+    /// A view for each thing that this one asks of a photo in an album. Guests see only one album.
+    fn conditions(&self) -> Vec<Self> {
+        let people = self.person.iter().flat_map(|names| names.lines());
+        let mut conditions: Vec<Self> =
+            people.map(|name| Self { person: Some(name.to_owned()), ..Self::default() }).collect();
+
+        conditions.push(Self { tag: self.tag.clone(), ..Self::default() });
+        conditions.push(Self {
+            new_since: self.new_since.clone(),
+            films: self.films,
+            name: self.name.clone(),
+            ..Self::default()
+        });
+        conditions.retain(|condition| *condition != Self::default());
+        conditions
     }
 
     fn select_in<'a>(
@@ -87,7 +109,6 @@ impl TimelineView {
         album: &Album,
         timeline: &'a Timeline,
     ) -> Result<Cow<'a, [DatedFile]>> {
-        let user = node.user();
         let outside = self.guest.clone().map(|grant| Outside::of(node, album, grant));
         let mut tops = Cow::Borrowed(timeline.tops());
         let mut keep = |is_wanted: &dyn Fn(&DatedFile) -> bool| {
@@ -99,9 +120,7 @@ impl TimelineView {
         if self.new_since.is_some() {
             keep(&new_since(self.new_since.as_deref(), album));
         }
-        if self.favourites {
-            keep(&|top| Photo::among(&[album], top.file).has_heart_of(user));
-        }
+
         if self.films {
             keep(&|top| timeline.films(album).contains(&top.file));
         }

@@ -58,7 +58,7 @@ pub struct Tile {
     pub hash: Hex<BlobHash>,
     pub name: String,
     pub author: String,
-    /// Among all photos: the ids of the albums that have it. The tile has the picture and the words of the first.
+    /// Among all photos: the ids of the albums that have it. The tile has the picture of the first.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub album_ids: Vec<Hex<AlbumId>>,
     /// In pixels, as it is shown: after the turn.
@@ -182,8 +182,7 @@ impl Tiles {
     }
 
     fn favourites_in(&self, shelf: &Shelf<'_>, page: &TilePage) -> Vec<String> {
-        let user = shelf.node.user().filter(|_| self.view.guest.is_none());
-        let has_heart = |file: &BlobHash| shelf.photo(*file).has_heart_of(user);
+        let has_heart = |file: &BlobHash| self.view.guest.is_none() && shelf.has_heart(*file);
 
         let files = page.tiles.iter().map(|tile| tile.hash.0);
         files.filter(has_heart).map(|file| file.hex()).collect()

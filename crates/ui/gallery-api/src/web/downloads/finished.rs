@@ -11,7 +11,7 @@ pub use albums_commands::images::purpose::ExportPurpose;
 use albums_commands::images::writing::shown::finished_images;
 use commands_core::common::transfers;
 use commands_core::prelude::*;
-use commands_core::selection::all_albums::library_with;
+use node::photos::library_with;
 
 /// Asks for the same files as [`Originals`] does, with their names as finished files.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -19,7 +19,7 @@ pub struct ListFinished {
     #[serde(flatten)]
     pub originals: Originals,
     pub wishes: FileWishes,
-    /// Whether the photos get the turns and dates that they have among all photos, and not those of their album.
+    /// Whether the photos get the details that they have among all photos, and not those of their album.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub among_all: bool,
 }

@@ -6,6 +6,7 @@
 //!
 //! Effects of `AddClassic`, `AddClassics`: part of `add-image`.
 
+use node::photos::PhotoCount;
 use std::ffi::OsStr;
 use std::sync::Arc;
 
@@ -223,8 +224,8 @@ impl Command for AddClassics {
             } else {
                 commands_core::entrances::announcements::Publication::following(node, album)
             };
-            let album = album.name().to_owned();
-            Ok::<_, Failure>(AddedImages { album, added, already, seen_by, ..AddedImages::default() })
+            let (album, photos) = (album.name().to_owned(), PhotoCount::of_originals(&added));
+            Ok::<_, Failure>(AddedImages { album, added, photos, already, seen_by, ..AddedImages::default() })
         };
         let reply = call.node.with(read_entries).await??;
         match failure {
@@ -285,8 +286,9 @@ impl AddClassics {
             // Each hash is added at most once. So if the next added image has the entry's hash, it belongs to the entry.
             let new = added.next_if(|image| image.hash == entry.hash);
             let known = if new.is_none() { Some(already.next()?) } else { None };
-            let (added, already) = (new.into_iter().collect(), known.into_iter().collect());
-            Some(AddedImages { album: album.clone(), added, already, ..AddedImages::default() })
+            let (added, already) = (Vec::from_iter(new), known.into_iter().collect());
+            let photos = PhotoCount::of_originals(&added);
+            Some(AddedImages { album: album.clone(), added, photos, already, ..AddedImages::default() })
         });
         replies.collect()
     }

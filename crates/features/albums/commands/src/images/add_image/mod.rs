@@ -588,7 +588,7 @@ impl AddedImages {
         let read_entries = move |node: &Snapshot| {
             let album = album_here(node, id)?;
             self.album = album.name().to_owned();
-            self.added = entries_of(node, album, &outcome.added);
+            self.set_added(node, album, entries_of(node, album, &outcome.added));
             if !self.added.is_empty() {
                 self.seen_by = commands_core::entrances::announcements::Publication::following(node, album);
             }

@@ -2,6 +2,7 @@
 //! command counts as failed, and how the reply reads as text.
 
 use album_import::{FailedFile, KnownFile};
+use node::photos::{PhotoCount, Photos};
 
 use super::removed::{self, RemovedFile};
 use super::words::{LostWords, WordCounts};
@@ -20,6 +21,8 @@ const SINGLE_FAILURES_MAX: usize = 10;
 pub struct AddedImages {
     pub album: String,
     pub added: Vec<ImageEntry>,
+    /// How many of these are photos by themselves.
+    pub photos: PhotoCount,
     /// Only for `--dry-run`: the paths of the files that would be added.
     #[serde(default, skip_serializing_if = "Option::is_none")]
     pub would_add: Option<Vec<String>>,
@@ -140,6 +143,23 @@ impl AddedImages {
         self.would_add.as_ref().map_or(self.added.len(), Vec::len)
     }
 
+    /// Notes the entries that were added, and counts their photos.
+    pub(super) fn set_added(
+        &mut self,
+        node: &node::run::Snapshot,
+        album: &crdt::Album,
+        added: Vec<ImageEntry>,
+    ) {
+        // Most imports bring only plain pictures, and are spared the pass over the album.
+        let may_be_beneath = |image: &ImageEntry| {
+            image.version_of.is_some() || image.media.as_deref().is_some_and(node::stacks::may_lie_beneath)
+        };
+        let albums = if added.iter().any(may_be_beneath) { vec![album] } else { Vec::new() };
+
+        self.photos = Photos::new(node, albums, false).count_tops(added.iter().map(|image| image.hash.0));
+        self.added = added;
+    }
+
     /// Why the file with this path has failed or was left out on purpose, if that is so.
     pub fn reason_against(&self, path: &str) -> Option<&str> {
         if let Some(failed) = self.failed.iter().find(|failed| failed.path == path) {
@@ -251,9 +271,9 @@ impl AddedImages {
         names_by_ending.iter().map(line).collect()
     }
 
-    /// `added 3 images to trip, 1 already here, 2 failed`
+    /// `added 3 photos to trip, 1 already here, 2 failed`
     fn summary(&self) -> String {
-        let count = human::count(self.new_count() as u64, "image", "images");
+        let count = self.photos.with_files(self.new_count() as u64);
         let verb = if self.would_add.is_some() { "would add" } else { "added" };
         let mut parts = vec![format!("{verb} {count} to {}", clean(&self.album))];
         if !self.already.is_empty() {
@@ -327,7 +347,7 @@ impl Show for AddedImages {
         if let Some(count) = self.waiting {
             out = format!(
                 "{} will go into {} when a curator has let you in\n",
-                human::count(count, "image", "images"),
+                human::files(count),
                 clean(&self.album)
             );
         }

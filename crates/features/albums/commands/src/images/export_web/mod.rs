@@ -152,7 +152,7 @@ async fn make_pictures(
     let lacking: Vec<_> = entries.iter().filter(|entry| maker.lacks_pictures(entry)).cloned().collect();
     let (total, mut waiting, mut running) = (lacking.len() as u64, lacking.into_iter(), JoinSet::new());
     for done in 0..total {
-        if report_progress(progress_sender, "exporting", done, total, "images").is_break() {
+        if report_progress(progress_sender, "exporting", done, total, "files").is_break() {
             break;
         }
         for entry in waiting.by_ref().take(PICTURES_AT_ONCE - running.len()) {
@@ -174,12 +174,12 @@ async fn make_pictures(
 
 impl WebPage {
     pub(crate) fn show(&self, report: &ExportReport) -> Page {
-        let files = |count| human::count(count, "file", "files");
+        let files = |count| human::files(count);
         let part = if self.images < self.chosen { format!("{} of ", self.images) } else { String::new() };
         let mut out = format!(
             "{} shows {part}{}; wrote {}",
             clean(&self.page),
-            human::count(self.chosen, "image", "images"),
+            human::count(self.chosen, "photo", "photos"),
             files(report.written)
         );
         if report.already > 0 {

@@ -300,7 +300,7 @@ pub(super) async fn write_and_fetch<W: ImageWriter>(
                 discard_if_damaged(node, blob).await;
             }
         }
-        let left = human::count((to_fetch.len() + group.len()) as u64, "image", "images");
+        let left = human::count((to_fetch.len() + group.len()) as u64, "file", "files");
         let has_room =
             transfers::download(node, blobs.clone(), &format!("({left} left)"), progress_sender).await?;
         // One group may be a film that is larger than the limit. If even that is not freed afterwards, nothing will be.
@@ -338,7 +338,7 @@ fn write_in_groups(
     let (mut unwritten, mut queue) = (Vec::new(), VecDeque::from(images));
     while !queue.is_empty() {
         let done = report.written + report.already + report.clashes.len() as u64;
-        if report_progress(progress_sender, "exporting", done.min(total), total, "images").is_break() {
+        if report_progress(progress_sender, "exporting", done.min(total), total, "files").is_break() {
             break;
         }
         let next = take_group(&mut queue, GROUP_BYTES_MAX);
@@ -418,7 +418,7 @@ impl ExportReport {
         let missing_text = match self.missing.len() {
             0 => None,
             1 => Some("1 image is not downloaded yet".to_owned()),
-            n => Some(format!("{n} images are not downloaded yet")),
+            n => Some(format!("{n} files are not downloaded yet")),
         };
         let clash_text = match self.clashes.len() {
             0 => None,
@@ -426,8 +426,8 @@ impl ExportReport {
             n => Some(format!("{n} files with another content are there already")),
         };
         let left_out = self.web.as_ref().map_or(0, |web| web.left_out.len() as u64);
-        let left_out_text = (left_out > 0)
-            .then(|| format!("the page cannot show {}", human::count(left_out, "file", "files")));
+        let left_out_text =
+            (left_out > 0).then(|| format!("the page cannot show {}", human::files(left_out)));
         let hint = match (&missing_text, &clash_text) {
             (None, None) if left_out == 0 => return Ok(self),
             (None, None) => {

@@ -77,7 +77,7 @@ pub fn finished_images(
             // It is written as the entry `named`, with the bytes of the picture.
             let mut view = named.clone();
             (view.image.hash, view.image.size) = (picture.image.hash, picture.image.size);
-            listed.push((names.len(), view, AlbumWords::of(album, &photo.image, &named.image), finishing));
+            listed.push((names.len(), view, AlbumWords::of(among, &photo.image, &named.image), finishing));
         }
         names.push((name, named.image.hash));
     };

@@ -2,8 +2,10 @@
 //!
 //! Effects of `name-person`: none.
 
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use crdt::note::Field;
 use crdt::note::people::{Area, Presence};
+use serde_json::json;
 
 use super::plan_presences;
 use crate::notes::writing::{NotedImages, write_notes};
@@ -32,12 +34,18 @@ pub struct NamePerson {
     #[arg(long = "box", value_name = "X,Y,W,H", value_parser = parse_area, allow_hyphen_values = true)]
     pub area: Option<Area>,
     #[command(flatten)]
+    pub albums: AllAlbumsFlag,
+    #[command(flatten)]
     pub select: SelectFlags,
 }
 
 impl Typed for NamePerson {
     arguments_are!([One(NewPerson), Many(Image)]);
-    asks_as_typed!();
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.albums.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
+    }
 }
 
 fn parse_area(text: &str) -> Result<Area, &'static str> {
@@ -61,13 +69,28 @@ impl Command for NamePerson {
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("name-person", |page| {
         let (person, area) = (page.get("person")?, page.get("box")?);
-        Ok(NamePerson { person, names: Vec::new(), area, select: page.select()? }
-            .in_album(page.album()?)
-            .into())
+        Ok(NamePerson {
+            person,
+            names: Vec::new(),
+            area,
+            albums: AllAlbumsFlag::default(),
+            select: page.select()?,
+        }
+        .in_album(page.album()?)
+        .into())
     })];
 
     type Scope = OfAlbum;
     type Reply = NotedImages;
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        let which = ImageChoice { names: self.names.clone(), select: self.select.clone() }.with_stacks(true);
+        Some(ForPhotos {
+            command: "name-person",
+            fields: json!({"person": self.person, "box": self.area}),
+            which,
+        })
+    }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         const EXAMPLE: &str = "\0/namePerson Grandma sunset.jpg";

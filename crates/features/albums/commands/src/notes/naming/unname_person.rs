@@ -2,9 +2,11 @@
 //!
 //! Effects of `unname-person`: none.
 
+use commands_core::selection::all_albums::{AllAlbumsFlag, ForPhotos};
 use crdt::note::Field;
 use crdt::note::people::Presence;
 use node::stacks::PhotoPeople;
+use serde_json::json;
 
 use super::plan_presences;
 use crate::notes::writing::{NotedImages, write_notes};
@@ -29,12 +31,18 @@ pub struct UnnamePerson {
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
     #[command(flatten)]
+    pub albums: AllAlbumsFlag,
+    #[command(flatten)]
     pub select: SelectFlags,
 }
 
 impl Typed for UnnamePerson {
     arguments_are!([One(Person), Many(Image)]);
-    asks_as_typed!();
+
+    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let album = self.albums.label(context);
+        Ok(DoorTask::Ask(self.in_album(album).into()))
+    }
 }
 
 impl Command for UnnamePerson {
@@ -46,13 +54,23 @@ impl Command for UnnamePerson {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("unname-person", |page| {
-        Ok(UnnamePerson { person: page.get("person")?, names: Vec::new(), select: page.select()? }
-            .in_album(page.album()?)
-            .into())
+        Ok(UnnamePerson {
+            person: page.get("person")?,
+            names: Vec::new(),
+            albums: AllAlbumsFlag::default(),
+            select: page.select()?,
+        }
+        .in_album(page.album()?)
+        .into())
     })];
 
     type Scope = OfAlbum;
     type Reply = NotedImages;
+
+    fn for_photos(&self) -> Option<ForPhotos> {
+        let which = ImageChoice { names: self.names.clone(), select: self.select.clone() }.with_stacks(true);
+        Some(ForPhotos { command: "unname-person", fields: json!({"person": self.person}), which })
+    }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let which = ImageChoice { names: self.names, select: self.select }

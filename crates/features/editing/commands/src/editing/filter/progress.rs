@@ -63,7 +63,7 @@ impl RunProgress {
     /// Tells the user how far the command is. Returns `Break` if they stopped it.
     pub(super) fn report(&self) -> ControlFlow<()> {
         let images_done = self.images_done.load(Ordering::Relaxed);
-        let doing = format!("filtering {images_done} of {} images", self.image_count);
+        let doing = format!("filtering {images_done} of {} files", self.image_count);
         let pixels_done = self.pixels_done.load(Ordering::Relaxed);
         let helpers =
             self.shared_work.as_ref().map(|it| together::helper_lines(&it.helpers())).unwrap_or_default();

@@ -182,7 +182,7 @@ impl FilteredImages {
         let mut failure = if is_nothing_done {
             let message = match failed_count {
                 1 => format!("{}: {}", first.source, first.message),
-                count => format!("none of {count} images could be filtered"),
+                count => format!("none of {count} files could be filtered"),
             };
             Failure::new(first.code, message, first.hint.clone())
         } else {

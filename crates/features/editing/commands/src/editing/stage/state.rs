@@ -211,7 +211,7 @@ impl Show for StageState {
          events",
             )
             .visitor_details(
-                "edit_of nobody_found same_file_as edited links_of_others public_links unchanged hint",
+                "photos edit_of nobody_found same_file_as edited links_of_others public_links unchanged hint",
             )
             .full_details("next_picture newer_picture keep_id unedited replaced lab_notes first_frame_only"),
         )

@@ -85,7 +85,7 @@ impl Show for HeldList {
 fn describe_content(entries: &[HeldEntry]) -> String {
     let sum = |count_of: fn(&HeldEntry) -> u64| entries.iter().map(count_of).fold(0, u64::saturating_add);
     let kinds = [
-        (sum(|entry| entry.images), "image", "images"),
+        (sum(|entry| entry.images), "file", "files"),
         (sum(|entry| entry.ratings), "rating", "ratings"),
         (sum(|entry| entry.chat), "chat line", "chat lines"),
         (sum(|entry| entry.removals), "removal", "removals"),

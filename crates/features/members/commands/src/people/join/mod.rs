@@ -31,6 +31,7 @@ use node::invitations::nearby;
 use node::invitations::nearby::CodeHost;
 use node::invitations::visiting;
 use node::invitations::visiting::JoinError;
+use node::photos::PhotoCount;
 use tokio::time::Instant;
 use vault_format::Link;
 
@@ -158,6 +159,7 @@ pub struct JoinedAlbum {
     pub role: String,
     pub members: u64,
     pub images: u64,
+    pub photos: PhotoCount,
     /// The new account, if the command made one.
     pub session: Option<Session>,
     /// Whether this code had let the user in before.
@@ -464,6 +466,7 @@ async fn enter_offered_album(
         role: role.to_string(),
         members: entered.members,
         images: entered.images,
+        photos: entered.photos,
         session,
         already: false,
     })
@@ -471,7 +474,7 @@ async fn enter_offered_album(
 
 impl Show for JoinedAlbum {
     fn keys_for_browser(&self) -> Option<GivenKeys> {
-        Some(GivenKeys::of_reply("album album_id owner by role members images session already"))
+        Some(GivenKeys::of_reply("album album_id owner by role members images photos session already"))
     }
 
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
@@ -487,7 +490,7 @@ impl Show for JoinedAlbum {
         };
         let (owner, role) =
             (clean(&self.owner), clean(if self.role == "none" { "a guest" } else { &self.role }));
-        let images = human::count(self.images, "image", "images");
+        let images = self.photos;
         let members = human::count(self.members, "member", "members");
         let joined = if self.already { "you are in already: you joined" } else { "joined" };
         let out = format!(

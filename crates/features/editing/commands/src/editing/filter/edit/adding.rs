@@ -42,7 +42,7 @@ pub(super) async fn add(
 
     let start_adding = move |node: &mut Node| {
         let album = album_here(node, id)?;
-        let mut addition = Addition::new(album, &stacks);
+        let mut addition = Addition::new(album, &stacks, has_own_name);
         for (name, picture) in pictures {
             if let Err(failure) = addition.take(kind, &jobs, picture, &in_sight) {
                 report.failed.push(FailedVersion::new(name, failure));
@@ -165,6 +165,8 @@ impl ShownAgain {
 struct Addition<'a> {
     album: &'a Album,
     stacks: &'a Stacks,
+    /// Whether the user has named the picture.
+    has_own_name: bool,
     edits: Edits<'a>,
     images: NamedImages,
     files: BTreeSet<BlobHash>,
@@ -175,10 +177,11 @@ struct Addition<'a> {
 }
 
 impl<'a> Addition<'a> {
-    fn new(album: &'a Album, stacks: &'a Stacks) -> Self {
+    fn new(album: &'a Album, stacks: &'a Stacks, has_own_name: bool) -> Self {
         Addition {
             album,
             stacks,
+            has_own_name,
             edits: Edits::of(album),
             images: Vec::new(),
             files: BTreeSet::new(),
@@ -215,6 +218,9 @@ impl<'a> Addition<'a> {
             }
             EditKind::Separate => {
                 picture.version = None;
+                if is_new && !self.has_own_name {
+                    picture.name = self.free_name(&job.name, &picture.name);
+                }
                 if is_new {
                     self.copy_turn_and_date(job, &picture, in_sight);
                     self.copy_note(Field::Place, &job.photo, file);
@@ -223,6 +229,20 @@ impl<'a> Addition<'a> {
         }
         self.images.push((job.name.clone(), picture));
         Ok(())
+    }
+
+    /// `lake-2.jpg` for a new photo that is made of `lake.heic`. It gets the ending of `file_name`, which tells its recipe.
+    fn free_name(&self, photo_name: &str, file_name: &str) -> String {
+        let stem = photo_name.rsplit_once('.').map_or(photo_name, |(stem, _)| stem);
+        let ending = file_name.rsplit('.').next().unwrap_or_default();
+
+        let is_taken = |name: &String| {
+            !matches!(self.album.image_named(name), crdt::Found::None)
+                || self.images.iter().any(|(_, new)| new.name == *name)
+        };
+        let free =
+            (2..u32::MAX).map(|number| format!("{stem}-{number}.{ending}")).find(|name| !is_taken(name));
+        free.filter(|name| crdt::name::image_name(name).is_ok()).unwrap_or_else(|| file_name.to_owned())
     }
 
     fn show(&mut self, job: &Job, file: BlobHash) -> Result<()> {

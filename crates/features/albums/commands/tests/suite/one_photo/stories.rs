@@ -1,0 +1,120 @@
+//! Single stories about undo, the trash, the history, favourites and captions.
+
+use testkit::World;
+use testkit::set_ups::refused;
+use testkit::stacks::add_stacks;
+
+use super::{json, names, says, words};
+
+#[test]
+fn undo_takes_back_a_copy_to_a_shared_album_and_only_its_author_finds_it_in_the_trash() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    says(&alice, "create-album camera");
+    add_stacks(&world, &alice);
+    says(&alice, "copy-image DSC_1.JPG --to trip");
+
+    assert!(says(&alice, "undo").contains("in trip"));
+    assert_eq!(names(&alice, "get-images --stacks --album camera").len(), 3);
+    says(&alice, "enter-album trip");
+    world.sync(&["alice", "bob"]);
+
+    assert_eq!(json(&alice, "trash")["photos"], 1);
+    for line in ["trash", "trash --all-albums", "get-images"] {
+        assert!(!says(&bob, line).contains("DSC_1"), "{line}");
+    }
+}
+
+#[test]
+fn undo_goes_back_through_all_albums_unless_one_is_named() {
+    let world = World::new();
+    let alice = testkit::set_ups::album(&world);
+    world.image("x.bmp", 101);
+    for line in [
+        "create-album small", "add-image x.bmp", "tag one * --album trip", "tag two x.bmp",
+        "tag three * --album trip",
+    ] {
+        says(&alice, line);
+    }
+
+    assert!(says(&alice, "undo --album small").contains("two"));
+    assert!(says(&alice, "undo").contains("three"));
+    assert!(says(&alice, "undo").contains("one"));
+    assert!(says(&alice, "undo").contains("x.bmp"));
+
+    // The import into trip came before the album was made.
+    assert!(refused(&alice, &["undo"], "not_found").contains("made, joined or quit an album"));
+    assert_eq!(names(&alice, "get-images --album trip").len(), 3);
+}
+
+#[test]
+fn every_count_is_of_photos_and_the_trash_counts_no_replaced_edit() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    add_stacks(&world, &alice);
+
+    says(&alice, "filter DSC_1.JPG IMG_1.JPG look:golden --show");
+    assert!(says(&alice, "log -n 1").contains("edited DSC_1.JPG and IMG_1.JPG"));
+    says(&alice, "undo");
+    assert!(says(&alice, "log -n 1").contains("took back the edit of DSC_1.JPG and IMG_1.JPG"));
+
+    for line in ["list", "enter-album trip", "get-metadata", "members", "status"] {
+        assert!(says(&alice, line).contains("3 photos"), "{line}");
+    }
+
+    says(&alice, "remove-image DSC_1.JPG");
+    assert_eq!(json(&alice, "trash")["photos"], 1);
+    assert_eq!(json(&alice, "trash --all-albums")["removed"], 1);
+}
+
+#[test]
+fn favourites_are_your_own_and_outlast_one_of_their_albums() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    for (seed, name) in (1..).zip(["a.bmp", "b.bmp"]) {
+        testkit::members::add_photo(&world, &alice, name, seed);
+    }
+    for line in ["create-album camera", "add-image a.bmp", "enter-album trip", "rate-image a.bmp 5"] {
+        says(&alice, line);
+    }
+    world.sync(&["alice", "bob"]);
+    says(&bob, "rate-image a.bmp 1");
+    says(&bob, "rate-image b.bmp 5");
+    world.sync(&["bob", "alice"]);
+
+    for search in ["favourites", "5 stars by me"] {
+        assert_eq!(names(&alice, &format!("search {search}")), ["a.bmp"]);
+        assert_eq!(names(&bob, &format!("search {search}")), ["b.bmp"]);
+    }
+    assert_eq!(names(&alice, "search 4 stars by bob"), ["b.bmp"]);
+
+    says(&alice, "remove-image a.bmp");
+    assert_eq!(names(&alice, "search favourites --all-albums"), ["a.bmp"]);
+    says(&alice, "rate-image a.bmp none --all-albums");
+    assert_eq!(
+        json(&alice, "get-images a.bmp --all-albums")["images"][0]["rating"]["mine"],
+        serde_json::Value::Null
+    );
+}
+
+#[test]
+fn a_caption_for_many_asks_before_it_replaces_the_caption_of_one() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    add_stacks(&world, &alice);
+    says(&alice, "caption DSC_1.JPG Grandma");
+
+    for flag in ["--album=trip", "--all-albums"] {
+        let asked = alice.run(&words(&format!("caption * Summer {flag}")), "");
+        assert!(asked.code != 0 && asked.err.contains("DSC_1.JPG: \"Grandma\""), "{asked:?}");
+    }
+
+    alice.ok(&["caption", "*", "Summer", "--match", "no caption"]);
+    assert_eq!(names(&alice, "search Summer --stacks"), ["IMG_1.JPG", "single.bmp"]);
+    says(&alice, "caption * Autumn --yes");
+    assert_eq!(names(&alice, "search Autumn --stacks").len(), 3);
+}
