@@ -69,7 +69,7 @@
 //! | writing ops | `author`, [`undo`] |
 //! | receiving ops | `album`, with `admit`, `waiting` and `rights` |
 //! | what is kept | `graph` (all ops), `live` (tables of the live facts), `checkpoint` (both, saved for a quick start) |
-//! | what people see | `view`, [`note`], [`history`], [`story`], [`purge`], `carry`, `overruled`, `held`, `since`, `inspect` |
+//! | what people see | `view`, [`note`], [`order`], [`history`], [`story`], [`purge`], `carry`, `overruled`, `held`, `since`, `inspect` |
 //! | writing the work of a revoked device again | [`revoked_work`] |
 //! | an album that goes on under another owner | `succession` |
 //! | the album as it was, and what has changed since | [`past`] |
@@ -95,6 +95,7 @@ pub mod member_ops;
 pub mod name;
 pub mod note;
 pub mod op;
+pub mod order;
 pub mod overruled;
 mod packed;
 pub mod past;

@@ -62,8 +62,10 @@ pub const CHECKPOINT_BYTES_MAX: usize = 1024 * 1024 * 1024;
 pub const CHAT_BYTES_MAX: usize = 2_000;
 /// Longest caption, comment or description, in bytes. IPTC allows a caption as many.
 pub const WORDS_BYTES_MAX: usize = 2_000;
-/// Longest tag or name of a person, in bytes.
+/// Longest tag, name of a person or title of a chapter, in bytes.
 pub const TAG_BYTES_MAX: usize = 200;
+/// Longest key by which a photo or a chapter is sorted, in bytes. It has room for about 7,000 moves into one gap.
+pub const SORT_KEY_BYTES_MAX: usize = 1_000;
 /// Most people whom one member brings into an album. A limit for the album would let one member use it up for all.
 pub const PEOPLE_PER_MEMBER_MAX: usize = 5_000;
 /// Most people who are named in one file.

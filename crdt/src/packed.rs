@@ -305,6 +305,11 @@ impl<'a> Packed<'a> {
         (self.class() == Class::Note).then(|| self.read_note_start().0)
     }
 
+    /// Whether it is a note of a field, or with a value, that this program does not know.
+    pub(crate) fn is_unknown_note(self) -> bool {
+        self.class() == Class::Other && matches!(self.fact(), Fact::Opaque { kind } if kind == "note")
+    }
+
     pub(crate) fn note_field(self) -> Option<Field> {
         let number = self.0.get(1 + BlobHash::LEN).filter(|_| self.class() == Class::Note)?;
         Field::ALL.get(usize::from(*number)).copied()

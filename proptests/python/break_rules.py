@@ -13,7 +13,7 @@ from types import ModuleType
 from typing import Any
 
 # Each module imports only modules that come before it.
-MODULES = ["text", "ops", "replica", "rights", "state", "view", "check_vectors"]
+MODULES = ["text", "ops", "replica", "rights", "state", "view", "arrangement", "check_vectors"]
 SOURCES = {name: (Path(__file__).parent / f"{name}.py").read_text(encoding="utf-8") for name in MODULES}
 
 # A vector for one of these limits would have more than 200 KiB, so there is none.
@@ -96,6 +96,18 @@ CHANGES: dict[str, list[tuple[str, ...]]] = {
         ("only an op with `batch` restores", "image.op.has_batch and ", ""),
         ("a restored image keeps who added it", "min(originals, key=order, default=image)", "image"),
         ("a rating needs a live image", ' if rating.keys["image"] in files', ""),
+    ],
+    "arrangement": [
+        ("a malformed note arranges nothing", " and is_well_formed(fact.keys)", ""),
+        ("the highest note of a slot counts", "for note in notes}", "for note in reversed(notes)}"),
+        ("chapters are sorted by their ranks", 'ranks.get(chapter, "") + chapter', "chapter"),
+        ("titles that differ only in case are one chapter", "titles[chapter].lower()", "titles[chapter]"),
+        ("a chapter has the texts of all its ids", "[:64]", "[:1]"),
+        ("a moved file is sorted by its key", "bytes.fromhex(key) or ", ""),
+        ("a corrected date counts", 'dates.get(file, entry.get("taken", ""))', 'entry.get("taken", "")'),
+        ("files without a date come last", '"~" * 14', '"0" * 14'),
+        ("numbers in names are sorted by value", "bytes([len(digits)]) + digits", "digits"),
+        ("names are sorted in any case of letters", ".encode().lower()", ".encode()"),
     ],
 }
 

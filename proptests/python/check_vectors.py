@@ -12,6 +12,7 @@ from functools import lru_cache
 from pathlib import Path
 from typing import Any
 
+import arrangement
 import rights
 import state
 import view
@@ -35,7 +36,7 @@ def verdict_on(text: str, replica: Replica, valid: set[Op]) -> str:
     return "valid" if replica.received[hash_of_op(text)] in valid else "held"
 
 
-def describe(replica: Replica, valid: set[Op], texts: list[str]) -> dict[str, Any]:
+def describe(replica: Replica, valid: set[Op], texts: list[str], has_order: bool) -> dict[str, Any]:
     """The replica's state, in the format of the vectors."""
     index_of = {hash_of_op(text): index for index, text in enumerate(texts) if text not in replica.refused}
 
@@ -61,6 +62,7 @@ def describe(replica: Replica, valid: set[Op], texts: list[str]) -> dict[str, An
         "images": sorted([place_of(image), name, encode(view.added_by(image, valid, live))] for image, name in images),
         "ratings": sorted([rating.keys["image"], encode(rating.op.author.user), rating.keys["stars"]] for rating in ratings),
         "chat": [place_of(line) for line in view.chat(live)],
+        "sections": arrangement.sections(live) if has_order else None,
     }
 
 
@@ -85,7 +87,7 @@ def differences(vector: dict[str, Any]) -> Iterator[str]:
                 reason = replica.refused.get(op["text"], "")
                 yield f"{where}: op {index} ({op.get('note', 'no note')}) should be {op['verdict']}, but is {verdict}. {reason}"
 
-        found = describe(replica, valid, texts)
+        found = describe(replica, valid, texts, "sections" in vector["state"])
         for key, expected in vector["state"].items():
             if found[key] != expected:
                 yield f"{where}: `{key}` should be {expected}, but is {found[key]}"

@@ -13,3 +13,5 @@ target="${CARGO_TARGET_DIR:-target}"
 "$target/release/benches" "${1:-5}"
 echo
 "$target/release/heap"
+echo
+"$target/release/moves"

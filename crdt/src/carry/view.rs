@@ -59,6 +59,9 @@ impl Graph {
 
     /// A fact as it was first said, if one believes `label`.
     pub(super) fn said_under(&self, fact: FactPosition, label: Option<&Label>) -> Fact {
+        if self.packed(fact).is_unknown_note() {
+            return Fact::verbatim(self.packed(fact).text().into_owned());
+        }
         let Some(label) = label else { return self.read_fact(fact) };
         if let Some(OthersStars { image, stars, at }) = self.packed(fact).others_stars() {
             return Fact::Rating { image, stars, at };
@@ -152,7 +155,7 @@ impl Album {
         let packed = self.graph.packed(fact);
         let may_be_quoted = label.is_some() && packed.note_field() == Some(Field::Comment);
 
-        let text = match packed.is_without_text() && !may_be_quoted {
+        let text = match (packed.is_without_text() && !may_be_quoted) || packed.is_unknown_note() {
             true => self.graph.fact_hash(fact),
             false => fact_hash(&self.graph.said_under(fact, label).to_text()),
         };

@@ -33,7 +33,7 @@ use crate::id::{AlbumId, Digest, HeaderHash};
 
 /// The last three digits are the layout's version. A checkpoint of another version is not read. A new field of notes needs a new
 /// version too: a program that did not know the field has kept such notes as unknown facts.
-const MAGIC: &[u8; 24] = b"calotype checkpoint 006\n";
+const MAGIC: &[u8; 24] = b"calotype checkpoint 007\n";
 /// Where the bytes begin that the checksum covers.
 const CHECKED_FROM: usize = MAGIC.len() + Digest::LEN;
 /// Where the ops' data begin: after the album's id and the length of the data.

@@ -394,7 +394,15 @@ impl Tally {
             deeds.push(Deed::Renamed { name: self.new_name });
         }
         deeds.extend(rating_deeds(self.ratings, ratings_max));
-        for ((is_taken_back, field), (notes, count)) in self.notes {
+        // A new chapter gets its rank with its title, and nobody has moved it.
+        let mut notes = self.notes;
+        for is_taken_back in [false, true] {
+            let titles = notes.get(&(is_taken_back, Field::Chapter));
+            if titles.is_some_and(|(titles, _)| titles.iter().all(|title| title.key.is_empty())) {
+                notes.remove(&(is_taken_back, Field::Rank));
+            }
+        }
+        for ((is_taken_back, field), (notes, count)) in notes {
             deeds.push(Deed::Noted { field, notes, count, is_taken_back });
         }
         if self.other_facts > 0 {

@@ -74,11 +74,19 @@ pub enum Field {
     Listed = 16,
     /// Machines may not group the album's faces.
     Faces = 17,
+    /// The title of the chapter with the id in the note's key ([`crate::order`]). Without a title the chapter is removed.
+    Chapter = 18,
+    /// A text about that chapter.
+    Intro = 19,
+    /// The key by which that chapter is sorted.
+    Rank = 20,
+    /// The chapter of a photo, and the key by which it is sorted there.
+    Position = 21,
 }
 
 impl Field {
     /// All fields, by their numbers.
-    pub const ALL: [Field; 18] = [
+    pub const ALL: [Field; 22] = [
         Field::Caption,
         Field::Tag,
         Field::Comment,
@@ -97,12 +105,22 @@ impl Field {
         Field::Same,
         Field::Listed,
         Field::Faces,
+        Field::Chapter,
+        Field::Intro,
+        Field::Rank,
+        Field::Position,
     ];
 
-    /// Whether it is about no file. Unless they are about a person, only the owner's such notes count.
+    /// Whether it is about no file. Unless they are about a person or a chapter, only the owner's such notes count.
     pub fn is_of_album(self) -> bool {
         matches!(self, Field::Description | Field::Cover | Field::Deleted | Field::Published | Field::Faces)
             || self.is_of_person()
+            || self.is_of_chapter()
+    }
+
+    /// Whether its key is the id of a chapter.
+    pub fn is_of_chapter(self) -> bool {
+        matches!(self, Field::Chapter | Field::Intro | Field::Rank)
     }
 
     /// Whether it is about a person, whatever the file.
@@ -126,7 +144,7 @@ pub struct Note {
     pub image: Option<BlobHash>,
     /// What it is about.
     pub field: Field,
-    /// For a tag the tag, for a name the name as added, for a source its field, for a person their key; else empty.
+    /// For a tag the tag, for a name the name as added, for a source its field, for a person their key, for a chapter its id; else empty.
     pub key: String,
     /// `None` clears the field, or takes the tag off. Texts must be cleaned before they are shown.
     pub value: Option<String>,
@@ -157,16 +175,22 @@ impl Note {
             Field::Tag => (1..=TAG_BYTES_MAX).contains(&self.key.len()),
             Field::Name | Field::Source | Field::Published => !self.key.is_empty(),
             field if field.is_about_people() => people::is_key(&self.key),
+            field if field.is_of_chapter() => crate::order::is_chapter_id(&self.key),
             _ => self.key.is_empty(),
         };
         let fits_value = |value: &str| match self.field {
-            Field::Caption | Field::Comment | Field::Description | Field::Source | Field::Published => {
-                (1..=WORDS_BYTES_MAX).contains(&value.len())
-            }
+            Field::Caption
+            | Field::Comment
+            | Field::Description
+            | Field::Intro
+            | Field::Source
+            | Field::Published => (1..=WORDS_BYTES_MAX).contains(&value.len()),
             Field::Tag | Field::Deleted => value == YES,
             Field::Name => name::image_name(value).is_ok_and(|name| name == value),
             Field::Person => people::Presence::read(value).is_some(),
-            Field::Alias => (1..=TAG_BYTES_MAX).contains(&value.len()),
+            Field::Alias | Field::Chapter => (1..=TAG_BYTES_MAX).contains(&value.len()),
+            Field::Rank => crate::order::is_key(value),
+            Field::Position => crate::order::Position::is_value(value),
             Field::Same => people::is_key(value),
             Field::Listed => matches!(value, people::HIDDEN | people::FORGOTTEN),
             Field::Faces => value == people::NO,

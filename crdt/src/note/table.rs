@@ -104,6 +104,7 @@ pub(crate) fn is_honoured(graph: &Graph, note: FactPosition) -> bool {
     !field.is_of_album()
         || field == Field::Published
         || field.is_of_person()
+        || field.is_of_chapter()
         || graph.user_of(note.op) == graph.user_of(genesis)
 }
 

@@ -44,10 +44,10 @@ impl Album {
                 note.value = note.value.map(|_| PURGED_WORDS.to_owned());
             }
             // Like the entry itself, these say only what the file was called, when it was taken and how it was shown.
-            Field::Name | Field::Taken | Field::Source | Field::Turn | Field::Top => {}
+            Field::Name | Field::Taken | Field::Source | Field::Turn | Field::Top | Field::Position => {}
             // These are about no file.
             Field::Description | Field::Cover | Field::Deleted | Field::Published | Field::Faces => {}
-            Field::Alias | Field::Same | Field::Listed => {}
+            Field::Alias | Field::Same | Field::Listed | Field::Chapter | Field::Intro | Field::Rank => {}
         }
         note
     }

@@ -39,7 +39,7 @@ fn empty_successor(old: &[Peer], heir: usize) -> Vec<Peer> {
     old.iter().map(|peer| Peer { author: peer.author.clone(), album: album.clone() }).collect()
 }
 
-fn successor(old: &mut [Peer], heir: usize) -> Vec<Peer> {
+pub(crate) fn successor(old: &mut [Peer], heir: usize) -> Vec<Peer> {
     meet(old);
     let mut new = empty_successor(old, heir);
     carry(&old[heir], &mut new[heir]);
@@ -54,7 +54,7 @@ fn plan(from: &Peer, to: &Peer) -> Plan {
         .plan()
 }
 
-fn carry(from: &Peer, to: &mut Peer) {
+pub(crate) fn carry(from: &Peer, to: &mut Peer) {
     for _ in 0..4 {
         let plan = plan(from, to);
         if plan.is_empty() {

@@ -17,6 +17,7 @@ mod limits;
 mod litmus;
 mod naming;
 mod notes;
+mod order;
 mod passes;
 mod past;
 mod people;

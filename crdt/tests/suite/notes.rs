@@ -76,7 +76,12 @@ fn any_note() -> impl Strategy<Value = Note> {
     (0..Field::ALL.len() + 4, 0..2usize, 0..3usize).prop_map(|(field, file, choice)| {
         let field = Field::ALL.get(field).copied().unwrap_or(Field::Tag);
         let value = match field {
-            Field::Caption | Field::Comment | Field::Description | Field::Published => {
+            Field::Caption
+            | Field::Comment
+            | Field::Description
+            | Field::Published
+            | Field::Chapter
+            | Field::Intro => {
                 format!("words {choice}")
             }
             Field::Tag | Field::Deleted => YES.to_owned(),
@@ -84,6 +89,8 @@ fn any_note() -> impl Strategy<Value = Note> {
             Field::Person | Field::Faces => "no".to_owned(),
             Field::Alias | Field::Same => format!("person {choice}"),
             Field::Listed => "hidden".to_owned(),
+            Field::Rank => format!("8{choice}"),
+            Field::Position => format!("0123456789ab/8{choice}"),
             Field::Taken => format!("197{choice}-08-17T00:00:00"),
             Field::Place => format!("41.{choice},-12"),
             Field::Source => format!("google 41.{choice},-12"),
@@ -95,6 +102,7 @@ fn any_note() -> impl Strategy<Value = Note> {
             Field::Name => FILES[file],
             Field::Source | Field::Published => "place",
             Field::Person | Field::Alias | Field::Same | Field::Listed => "person 0",
+            Field::Chapter | Field::Intro | Field::Rank => "0123456789ab",
             _ => "",
         };
         let image = (!field.is_of_album()).then(|| blob(FILES[if field == Field::Tag { 0 } else { file }]));

@@ -102,6 +102,8 @@ pub(crate) const CALLS: &[Call] = &[
     call("caption", &["a.bmp", "the", "first"], &["a.bmp"]),
     call("tag", &["beach", "a.bmp"], &["beach"]),
     call("tags", &[], NOWHERE),
+    call("chapter", &["Sea", "a.bmp"], &["Hills", "--remove"]),
+    call("arrange", &["a.bmp", "--first"], &["x.bmp", "--first"]),
     call("untag", &["beach", "a.bmp"], &["mountains", "a.bmp"]),
     call("name-person", &["Ana", "a.bmp", "b.bmp"], &["Ana", "a.bmp", "--box", "0.9,0,0.2,0.2"]),
     call("rename-person", &["Ana", "Anna"], &["Ana", "Hanna"]),

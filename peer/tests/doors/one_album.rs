@@ -55,28 +55,25 @@ fn everyday_commands_load_one_album_and_answer_as_with_all() {
     world.image("y.bmp", 102);
 
     for line in [
-        "add-image y.bmp",
-        "rate-image x.bmp 4",
-        "rate-image * 5",
-        "tag sea *",
-        "untag sea y.bmp",
-        "caption x.bmp dawn",
-        "comment x.bmp nice",
-        "turn x.bmp right",
-        "set-date x.bmp --to 2024-07-01",
-        "set-place x.bmp --to 48.1,11.6",
-        "set-cover x.bmp",
-        "describe-album summer",
-        "say hello",
-        "rename-image y.bmp z.bmp",
-        "remove-image z.bmp",
-        "save x.bmp saved.bmp",
-        "export out",
+        "add-image y.bmp", "rate-image x.bmp 4", "rate-image * 5", "tag sea *", "untag sea y.bmp",
+        "chapter Sea x.bmp", "arrange y.bmp --first", "comment x.bmp nice", "set-cover x.bmp",
+        "describe-album summer", "say hello", "rename-image y.bmp z.bmp", "remove-image z.bmp",
+        "save x.bmp saved.bmp", "export out",
     ] {
         with_one_album(&alice, line);
     }
     let read = |name: &str| std::fs::read(world.path(name)).unwrap();
     assert_eq!(read("out/x.bmp"), read("x.bmp"));
+
+    // Such a change has to count against those in the photo's other albums.
+    for line in [
+        "caption x.bmp dawn",
+        "turn x.bmp right",
+        "set-date x.bmp --to 2024-07-01",
+        "set-place x.bmp --to 48.1,11.6",
+    ] {
+        with_all_albums(&alice, line);
+    }
 
     let looks = [
         "get-images", "get-images --album TRIP", "get-images --rating 5", "get-metadata", "get-or-set",

@@ -43,6 +43,8 @@ const LINES: &[(&str, &str)] = &[
     ("comment {} at the beach", IMAGE),
     ("tag red {}", IMAGE),
     ("untag red {}", IMAGE),
+    ("chapter Sea {}", IMAGE),
+    ("arrange {} --first", IMAGE),
     ("name-person Bo {}", IMAGE),
     ("unname-person Bo {}", IMAGE),
     ("stage open {}", IMAGE),

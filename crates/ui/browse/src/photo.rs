@@ -15,6 +15,8 @@ pub struct Photo {
     pub taken: Option<String>,
     /// What a member wrote below it.
     pub caption: Option<String>,
+    /// The title and the text of its chapter.
+    pub chapter: Option<String>,
     /// The filters that made it, if it is a version.
     pub recipe: Option<String>,
     /// Whether it is a picture.

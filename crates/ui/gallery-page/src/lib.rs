@@ -17,6 +17,11 @@ use std::collections::BTreeMap;
 /// Each file's path within `assets/` and its content, sorted by path.
 const FILES: &[(&str, &[u8])] = include!(concat!(env!("OUT_DIR"), "/page_files.rs"));
 
+/// The module that lays an album out as a book, and its style sheet. An exported page has them too.
+pub const BOOK_MODULE: &str = include_str!("../assets/book/pages.js");
+/// See [`BOOK_MODULE`].
+pub const BOOK_STYLE: &str = include_str!("../assets/book/pages.css");
+
 const START: &str = "languages/start.js";
 const WORKER: &str = "published/worker.js";
 const JAVASCRIPT: &str = "text/javascript; charset=utf-8";

@@ -123,6 +123,7 @@ impl Planner<'_> {
 
         // Ops arrive one by one. With the notes first, no photo shows without its crop or before the ban on faces.
         self.carry_notes(&files);
+        self.carry_unknown_notes(&files);
         entries.into_iter().for_each(|entry| self.carry_entry(entry));
         self.carry_stars(&files);
         self.carry_chat();
@@ -252,6 +253,26 @@ impl Planner<'_> {
 
         let mut notes: Vec<FactPosition> = from.live.notes.index.iter().filter(is_wanted).collect();
         notes.retain(|note| self.is_due(*note) && !self.is_outdated(*note));
+        notes.sort_by_cached_key(|note| from.graph.order(*note));
+        notes.into_iter().for_each(|note| self.carry(note));
+    }
+
+    /// A later version of calotype may know these, and its users must not lose them because the heir has not upgraded.
+    fn carry_unknown_notes(&mut self, files: &BTreeSet<BlobHash>) {
+        #[derive(serde::Deserialize)]
+        struct Subject {
+            image: Option<BlobHash>,
+        }
+
+        let from = self.job.from;
+        let is_wanted = |note: &FactPosition| {
+            let subject = serde_json::from_str::<Subject>(&from.graph.packed(*note).text());
+            subject.is_ok_and(|subject| subject.image.is_none_or(|file| files.contains(&file)))
+        };
+
+        let mut notes: Vec<FactPosition> =
+            from.all_facts().filter(|fact| from.graph.packed(*fact).is_unknown_note()).collect();
+        notes.retain(|note| from.is_live(*note) && is_wanted(note) && self.is_due(*note));
         notes.sort_by_cached_key(|note| from.graph.order(*note));
         notes.into_iter().for_each(|note| self.carry(note));
     }

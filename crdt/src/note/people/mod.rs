@@ -242,7 +242,7 @@ impl Album {
             && self.live.notes.value(&self.graph, *file, Field::Person, keys.key).is_some()
     }
 
-    /// A note as people read it: with names in the place of keys, as they were before it, and without the words about a purged photo.
+    /// A note as people read it: with names and titles in the place of keys, as they were before it, and without the words about a purged photo.
     /// `position` is `None` if it is not written yet.
     pub(crate) fn with_names_then(&self, mut note: Note, position: Option<FactPosition>) -> Note {
         // A renaming that was made apart can be earlier in the order, but the note's author did not know that name.
@@ -259,6 +259,9 @@ impl Album {
         };
         if note.field.is_about_people() {
             note.key = name(&note.key);
+        }
+        if note.field.is_of_chapter() || note.field == Field::Position {
+            note.key = self.title_for(&note, position);
         }
         if note.field == Field::Same {
             note.value = note.value.as_deref().map(name);

@@ -2,6 +2,7 @@
 
 use super::History;
 use crate::litmus::{delivery, refusals, sets};
+use crate::order::merges;
 use crate::story::Story;
 use crate::world::record;
 use crate::{golden, histories};
@@ -114,3 +115,18 @@ const FURTHER_STORIES: [(&str, &str); 8] = [
     ("a_curators_accept_lifts_the_owners_limit", "A1 add; O4 remove(A) sees C1; C2 accept(A1) sees A1 O4"),
     ("an_op_that_sees_its_own_fork_does_not_end_that_branch", "A1 add; A2 add; a2 add sees A2 (second A2)"),
 ];
+
+/// Chapters and moved photos.
+pub(super) fn order() -> Vec<History> {
+    histories_of![
+        merges::photos_that_nobody_has_moved_stand_by_date_and_then_as_in_a_file_manager,
+        merges::moves_of_different_photos_both_hold,
+        merges::a_photo_that_both_move_stands_once_and_one_of_them_is_told,
+        merges::runs_in_one_gap_do_not_mix,
+        merges::a_photo_goes_along_with_a_chapter_that_is_moved_and_renamed,
+        merges::the_photos_of_a_removed_chapter_stay_and_undo_brings_both_back,
+        merges::chapters_with_one_title_are_one_and_keep_both_texts,
+        merges::a_moved_photo_keeps_its_place_whatever_becomes_of_it_or_its_neighbour,
+        merges::notes_that_are_malformed_or_on_hold_arrange_nothing,
+    ]
+}

@@ -24,10 +24,11 @@ use outcome::Outcome;
 /// A function that makes the histories of one file.
 type Source = fn() -> Vec<History>;
 
-const FILES: [(&str, Source); 6] = [
+const FILES: [(&str, Source); 7] = [
     ("golden.json", exported::golden),
     ("litmus.json", exported::litmus),
     ("rights.json", exported::rights),
+    ("order.json", exported::order),
     ("edges.json", edges::all),
     // The ops of this file exist only there.
     ("misreadings.json", Vec::new),

@@ -71,14 +71,27 @@ fn state(album: &Album, ops: &[Option<Arc<Op>>]) -> Value {
     }
 
     // The keys are in alphabetical order, so that the text is the same whether or not `serde_json` sorts them.
-    json!({
-        "chat": chat,
+    let mut state = json!({ "chat": chat,
         "digest": album.digest(),
         "heads": heads,
         "images": images,
         "live": live,
         "name": album.name(),
         "ratings": ratings,
-        "roles": roles,
-    })
+        "roles": roles, });
+
+    let order = crate::order::order_of(album);
+    if order.is_arranged() {
+        let files_in = |number| {
+            order.photos()[order.places_in(number)].iter().map(|photo| photo.file).collect::<Vec<_>>()
+        };
+        let words = order
+            .chapters()
+            .iter()
+            .map(|chapter| (Some(&chapter.title), chapter.text.as_ref()))
+            .chain([(None, None)]);
+        state["sections"] =
+            words.zip(0..).map(|((title, text), number)| json!([title, text, files_in(number)])).collect();
+    }
+    state
 }

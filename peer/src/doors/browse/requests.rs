@@ -23,6 +23,9 @@ use crate::doors::perform::{fail_if_incomplete, open_viewer};
 use crate::doors::recipe_names::with_image_names_in_reply;
 use crate::doors::repl::slips;
 
+/// What a chapter's title and text may take of the line about a photo.
+const CHAPTER_COLUMNS: usize = 60;
+
 /// How long the system's viewer gets to fail. Some run until their window is closed, and must not hold up the next keys.
 const VIEWER_WAIT: Duration = Duration::from_secs(1);
 
@@ -263,6 +266,7 @@ fn to_photo(entry: ImageEntry, is_stacked: bool) -> Photo {
         author: entry.author,
         taken: entry.taken,
         caption: entry.caption.flatten(),
+        chapter: entry.chapter.map(|chapter| terminal::shorten(&chapter, CHAPTER_COLUMNS)),
         recipe: entry.recipe,
         kind,
         shown_hash: shown_hash.hex(),

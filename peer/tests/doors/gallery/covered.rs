@@ -74,6 +74,8 @@ works  comment kid.png Nice
 works  comments kid.png
 works  tag sea kid.png
 works  untag sea kid.png
+works  chapter Sea kid.png
+works  arrange kid.png --first
 works  name-person Ann kid.png
 works  people kid.png
 works  split-person Ann kid.png --to Bo
@@ -113,6 +115,8 @@ works  info          kid.png    {}
 works  verify        edit.png   {}
 works  rate          kid.png    {"stars":3}
 works  tag           kid.png    {"word":"sea"}
+works  chapter       kid.png    {"title":"Sea"}
+works  arrange       kid.png    {"first":true}
 works  untag         kid.png    {"word":"sea"}
 works  caption       kid.png    {"words":["Dawn"]}
 works  comment       kid.png    {"words":["Fine"]}

@@ -53,8 +53,10 @@ impl Notes {
         }
 
         let is_alike = |note: &NamedNote| match self.field {
-            // Boxes differ, and are not told.
-            Field::Person => note_text(self.field, note, "") == note_text(self.field, first, ""),
+            // Boxes and keys differ, and are not told.
+            Field::Person | Field::Position => {
+                note_text(self.field, note, "") == note_text(self.field, first, "")
+            }
             _ => (&note.key, &note.value) == (&first.key, &first.value),
         };
         // News has only the first of many.
@@ -63,6 +65,9 @@ impl Notes {
             return note_text(self.field, first, &self.photos_text());
         }
 
+        if self.field == Field::Position && !self.photos.is_zero() {
+            return format!("moved {}", self.photos_text());
+        }
         // Each note has the angle at which its image stands now, so the angles differ even after one and the same turn.
         if self.field == Field::Turn {
             return format!("turned {}", self.photos_text());
@@ -107,6 +112,11 @@ impl Notes {
             [note] if self.count == 1 && self.field.is_of_person() => {
                 format!("took back the change to the person {}", short_name(&note.key))
             }
+            [note] if self.count == 1 && self.field.is_of_chapter() => {
+                let title =
+                    if note.key.is_empty() { note.value.as_deref().unwrap_or_default() } else { &note.key };
+                format!("took back the {} {}", nouns(self.field).0, short_name(title))
+            }
             [_] if self.count == 1 => format!("took back the album's {}", nouns(self.field).0),
             _ => format!("took back the changes to {}", self.counted()),
         }
@@ -132,6 +142,10 @@ fn nouns(field: Field) -> (&'static str, &'static str) {
         Field::Alias | Field::Same | Field::Listed => ("person", "people"),
         Field::Faces => ("rule for faces", "rules for faces"),
         Field::Turn => ("turn", "turns"),
+        Field::Chapter => ("change to the chapter", "chapters"),
+        Field::Intro => ("text of the chapter", "texts of chapters"),
+        Field::Rank => ("move of the chapter", "places of chapters"),
+        Field::Position => ("position", "positions"),
         Field::Published => ("published link", "published links"),
         Field::Description => ("description", "descriptions"),
         Field::Cover => ("cover", "covers"),
@@ -184,6 +198,19 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
         (Field::Description, None) => "cleared the album's description".to_owned(),
         (Field::Cover, Some(_)) => format!("made {image} the cover"),
         (Field::Cover, None) => "cleared the album's cover".to_owned(),
+        (Field::Chapter, Some(title)) if key.is_empty() => format!("made the chapter {title}"),
+        (Field::Chapter, Some(title)) => format!("renamed the chapter {key} to {title}"),
+        (Field::Chapter, None) => format!("removed the chapter {key}"),
+        (Field::Intro, Some(text)) => format!("described the chapter {key}: \"{text}\""),
+        (Field::Intro, None) => format!("cleared the text of the chapter {key}"),
+        (Field::Rank, _) => format!("moved the chapter {key}"),
+        // A position that ends so has no key to sort by.
+        (Field::Position, Some(position)) if position.ends_with('/') && !key.is_empty() => {
+            format!("put {image} into {key}, by date")
+        }
+        (Field::Position, Some(_)) if key.is_empty() => format!("moved {image}"),
+        (Field::Position, Some(_)) => format!("moved {image} to a place in {key}"),
+        (Field::Position, None) => format!("put {image} into no chapter, by date"),
         (Field::Deleted, Some(_)) => "deleted the album".to_owned(),
         (Field::Deleted, None) => "took back the album's deletion".to_owned(),
     }

@@ -55,6 +55,37 @@ impl ImageChoice {
         self.find_among(node, album, list_all, |name| image_named(album, name))
     }
 
+    /// Whether the user has said in which order the images come, by typing several names and no `--sort`.
+    pub fn has_typed_order(&self) -> bool {
+        self.names.len() > 1 && self.select.sort.is_none()
+    }
+
+    /// Puts images that were found by these names into the order in which the names were typed. Those of one pattern keep theirs.
+    pub fn in_typed_order(&self, album: &Album, mut views: Vec<ImageView>) -> Vec<ImageView> {
+        if !self.has_typed_order() {
+            return views;
+        }
+
+        let (mut named, mut patterns) = (BTreeMap::new(), Vec::new());
+        for (position, name) in self.names.iter().enumerate() {
+            match image_named(album, name) {
+                Ok(view) => _ = named.entry(view.image.hash).or_insert(position),
+                Err(_) => patterns.extend(parse_pattern(name).map(|pattern| (position, pattern))),
+            }
+        }
+
+        views.sort_by_cached_key(|view| {
+            let by_pattern = || {
+                patterns
+                    .iter()
+                    .find(|(_, pattern)| name_matches(view, pattern))
+                    .map(|(position, _)| *position)
+            };
+            named.get(&view.image.hash).copied().or_else(by_pattern).unwrap_or(usize::MAX)
+        });
+        views
+    }
+
     /// As `find`, among the removed images `gone`. `find_one` finds the one that a name means.
     pub fn find_removed(
         &self,

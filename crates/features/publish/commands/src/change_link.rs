@@ -18,7 +18,7 @@ use crate::link::{Changes, Link, LinkFiles};
 use crate::list_published::{LinkState, PublishedLink};
 use crate::probe::probe;
 use crate::publish::{begin, check_terms};
-use crate::selection::{add_missing_keys, keys_of_people};
+use crate::selection::{add_missing_keys, keys_of_people, settle_order};
 use crate::selection_text::merged;
 use crate::space::WebSpace;
 use crate::update::{Care, update};
@@ -327,14 +327,15 @@ impl ChangeLink {
         check_terms(self.seconds, self.password.as_ref(), "give a time such as --for 30d, or --forever")?;
 
         // A mistyped name or place fails here, and does not empty the link.
-        let mut told = self.select.clone();
+        let (mut typed, mut told) = (self.select.clone(), self.select.clone());
         told.look_up(node, Some(album.into()), progress_sender).await?;
         let check = move |node: &Snapshot| {
             let album = album_here(node, album)?;
             told.find(node, album)?;
-            Ok::<_, Failure>(keys_of_people(album, &told))
+            settle_order(node, album, &mut typed)?;
+            Ok::<_, Failure>((keys_of_people(album, &told), typed))
         };
-        let people = node.read_snapshot(check).await??;
+        let (people, typed) = node.read_snapshot(check).await??;
 
         if self.all_photos {
             link.select = SelectFlags { stacks: true, ..SelectFlags::default() };
@@ -343,7 +344,7 @@ impl ChangeLink {
         if self.all_photos || !people.is_empty() {
             link.people = people;
         }
-        link.select = merged(link.select, self.select.clone());
+        link.select = merged(link.select, typed);
 
         link.originals = self.originals.unwrap_or(link.originals);
         link.names = self.names.unwrap_or(link.names);

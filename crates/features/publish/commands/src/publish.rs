@@ -15,7 +15,7 @@ use crate::destination::Destination;
 use crate::link::{Link, LinkFiles, Turn};
 use crate::list_published::PublishedLink;
 use crate::probe::probe;
-use crate::selection::keys_of_people;
+use crate::selection::{keys_of_people, settle_order};
 use crate::space::WebSpace;
 use crate::update::{Care, update};
 use commands_core::arguments::place::PlaceFlags;
@@ -37,7 +37,7 @@ const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
 /// WebDAV share, or a folder that another program serves or uploads. The web space sees only encrypted data, because the
 /// key is part of the link. Without PLACE, the command uses the web space that you used last, which /webSpace shows.
 ///
-/// Visitors see the album's description, and the photos and videos with their names, dates and captions. They do not see
+/// Visitors see the album's description, and the photos and videos with their names, dates, captions and chapters. They do not see
 /// locations, tags, comments, people or members. While calotype is running on this computer, it keeps the link up to date
 /// with the album. You need the role contributor, and all members can see that the link exists.
 ///
@@ -246,11 +246,12 @@ impl Publish {
     ) -> Result<(Link, String)> {
         let Publish { chosen, password, originals, names, seconds, label, select, .. } = self;
         let album = album_label;
-        let select = SelectFlags { stacks: true, ..select };
+        let mut select = SelectFlags { stacks: true, ..select };
         let look = move |node: &Snapshot| {
             let shown = AlbumToShow::find(node, album.as_deref())?;
             let album = node.album(album.as_deref())?;
             select.find(node, album)?;
+            settle_order(node, album, &mut select)?;
             let people = keys_of_people(album, &select);
             Ok::<_, Failure>((shown, select, people))
         };
@@ -328,7 +329,7 @@ async fn put_up(node: &Handle, link: &Link, album: &str, files: &LinkFiles) -> R
     let mut site = Site::new(space, link.keys.clone(), Ledger::default());
     site.open(link.page(), 0).await?;
     let heading = Heading { album: album.to_owned(), answers: link.answer_kinds(), ..Heading::default() };
-    site.show(&Contents { heading, wishes: Vec::new() }).await?;
+    site.show(&Contents { heading, ..Contents::default() }).await?;
     site.close().await?;
     link.announcement().write(node).await
 }

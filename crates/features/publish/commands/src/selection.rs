@@ -19,6 +19,23 @@ pub(super) fn keys_of_people(album: &Album, select: &SelectFlags) -> Vec<String>
     select.people.iter().map(key_of).collect()
 }
 
+/// Has the flags of a link go on meaning what they mean now: the same chapter under any title, and the order that `--limit` cuts.
+pub(super) fn settle_order(node: &Snapshot, album: &Album, select: &mut SelectFlags) -> Result<()> {
+    if let Some(choice) = &mut select.chapter {
+        let hint =
+            "it would show the photos of each chapter that somebody removes; put these photos into a chapter";
+        let chapter = choice
+            .find(album)?
+            .ok_or_else(|| Failure::new(Code::Usage, "a link cannot have --chapter none", hint))?;
+        choice.id = Some(chapter.id().to_owned());
+    }
+
+    if (select.limit.is_some() || select.offset > 0) && select.album_order(node, album).is_some() {
+        select.sort = Some(commands_core::selection::select::Sort::Album);
+    }
+    Ok(())
+}
+
 /// A link of an earlier release has only names. It gets its keys as soon as its album can be read.
 pub(super) async fn add_missing_keys(node: &Handle, files: &LinkFiles, link: &mut Link) -> Result<()> {
     if link.people.len() == link.select.people.len() {
@@ -64,7 +81,8 @@ impl Selection {
                 matching.leave_out_unread();
             }
             let people = present_names(album, link)?;
-            SelectFlags { people, ..select }.find(node, album)
+            // A link from before an arrangement must not come to show other photos by it.
+            SelectFlags { people, ignores_arrangement: true, ..select }.find(node, album)
         });
         match found {
             Ok(found) => Ok(Selection { views: found.views, problem: None }),

@@ -26,8 +26,11 @@ pub struct VisitorView {
     pub description: Option<String>,
     /// Whether visitors may download originals.
     pub originals: bool,
-    /// The newest first.
+    /// The newest first, or in the album's own order.
     pub photos: Vec<VisitorPhoto>,
+    /// For that order: how many of the photos each chapter has.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub chapters: Vec<crdt::order::Section>,
     /// What the link chooses, but its visitors do not get.
     pub withheld: Vec<WithheldPhoto>,
     /// Why the link's selection no longer chooses anything.
@@ -83,15 +86,23 @@ impl Command for ViewLink {
         let album = call.node.with(move |node| node.album_id(label.as_deref())).await??;
 
         let mut photos = Vec::new();
-        let take = |photo: OutgoingPhoto| photos.extend(VisitorPhoto::of(&photo));
-        let Outgoing { heading, withheld, problem } =
+        let take = |photo: OutgoingPhoto| photos.push(VisitorPhoto::of(&photo));
+        let Outgoing { heading, mut chapters, withheld, problem } =
             Outgoing::read(call.node, album, link.as_ref(), call.progress, take).await?;
+
+        let mut has_picture = photos.iter().map(Option::is_some);
+        for chapter in &mut chapters {
+            chapter.count =
+                has_picture.by_ref().take(chapter.count as usize).filter(|has| *has).count() as u64;
+        }
+        chapters.retain(|chapter| chapter.count > 0);
 
         Ok(VisitorView {
             album: heading.album,
+            chapters,
             description: heading.description,
             originals: heading.originals,
-            photos,
+            photos: photos.into_iter().flatten().collect(),
             withheld,
             problem,
         })
@@ -142,7 +153,7 @@ impl VisitorPhoto {
 
 impl Show for VisitorView {
     fn keys_for_browser(&self) -> Option<GivenKeys> {
-        Some(GivenKeys::of_reply("album description originals photos withheld problem"))
+        Some(GivenKeys::of_reply("album description originals photos chapters withheld problem"))
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
@@ -151,6 +162,17 @@ impl Show for VisitorView {
         let mut notes =
             format!("visitors get {count} of {}, {originals}\n", shorten(&self.album, IMAGE_NAME_COLUMNS));
 
+        for chapter in &self.chapters {
+            let words: Vec<String> = chapter
+                .title
+                .iter()
+                .chain(&chapter.text)
+                .map(|text| text.replace(['\n', '\t'], " "))
+                .collect();
+            if !words.is_empty() {
+                notes += &format!("they see the chapter {}\n", shorten(&words.join(": "), REASON_COLUMNS));
+            }
+        }
         for photo in &self.withheld {
             notes += &format!("{}: {}\n", shorten(&photo.name, IMAGE_NAME_COLUMNS), photo.why.text());
         }

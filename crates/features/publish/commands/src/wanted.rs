@@ -2,6 +2,8 @@
 //!
 //! After any op, a link reads all that it shows. That grows with the album.
 
+use crdt::order::Section;
+use node::timeline::AlbumOrder;
 use std::sync::Arc;
 
 use super::update::LEFT_OUT_NAMED_MAX;
@@ -83,7 +85,7 @@ impl Wanted {
             wishes.push(wish);
             steps.push(its_steps);
         };
-        let Outgoing { heading, withheld, problem } =
+        let Outgoing { heading, chapters, withheld, problem } =
             Outgoing::read(node, id, Some(link), progress_sender, take).await?;
 
         let listed = withheld.iter().take(LEFT_OUT_NAMED_MAX);
@@ -93,7 +95,7 @@ impl Wanted {
         wishes.shrink_to_fit();
 
         Ok(Some(Wanted {
-            contents: Contents { heading, wishes },
+            contents: Contents { heading, wishes, chapters },
             steps,
             ops,
             link_changes: link.changes.made,
@@ -138,13 +140,15 @@ impl Sifted {
 /// What a link gives beside its photos, and what it does not give.
 pub(super) struct Outgoing {
     pub heading: Heading,
+    /// Empty unless the photos come in the album's own order. It has only the chapters of these photos.
+    pub chapters: Vec<Section>,
     pub withheld: Vec<WithheldPhoto>,
     /// Why its selection no longer chooses anything.
     pub problem: Option<Failure>,
 }
 
 impl Outgoing {
-    /// Calls `take` with each photo that a link shows, the newest first. Updates, changes and the view as a visitor all read a link
+    /// Calls `take` with each photo that a link shows, the newest first unless the album is arranged. Updates, changes and the view as a visitor all read a link
     /// by this, so they cannot disagree. No link stands for one to the whole album that grants nothing.
     pub(crate) async fn read(
         node: &Handle,
@@ -174,13 +178,20 @@ impl Outgoing {
                 answers: link.as_ref().map(|link| link.answer_kinds()).unwrap_or_default(),
                 until: link.and_then(|link| link.until).map(rfc3339),
             };
-            Ok::<_, Failure>((heading, selection, withheld, grant))
+            Ok::<_, Failure>((heading, selection, AlbumOrder::if_arranged(node, album), withheld, grant))
         };
-        let (heading, Selection { mut views, problem }, withheld, grant) = node.read_snapshot(read).await??;
+        let (heading, Selection { mut views, problem }, order, withheld, grant) =
+            node.read_snapshot(read).await??;
         views.sort_unstable_by(|a, b| {
             (&a.image.taken, &a.name, a.image.hash).cmp(&(&b.image.taken, &b.name, b.image.hash))
         });
 
+        // They are taken from the end.
+        if let Some(order) = &order {
+            views.sort_by_cached_key(|view| std::cmp::Reverse(order.place_of(view.image.hash)));
+        }
+
+        let mut places = Vec::new();
         while !views.is_empty() {
             let newest = views.split_off(views.len().saturating_sub(ENTRIES_AT_ONCE));
             views.shrink_to_fit();
@@ -191,6 +202,7 @@ impl Outgoing {
                 Ok::<_, Failure>(photos.collect::<Vec<_>>())
             };
             for photo in node.read_snapshot(read).await?? {
+                places.extend(order.as_ref().map(|order| order.place_of(photo.file())));
                 take(photo);
             }
         }
@@ -199,7 +211,8 @@ impl Outgoing {
             .into_iter()
             .map(|(view, why)| WithheldPhoto { hash: view.image.hash.into(), name: view.name, why })
             .collect();
-        Ok(Outgoing { heading, withheld, problem })
+        let chapters = order.map(|order| order.sections_of(places)).unwrap_or_default();
+        Ok(Outgoing { heading, chapters, withheld, problem })
     }
 }
 

@@ -211,6 +211,8 @@ pub(crate) struct Root<'a> {
     pub heading: &'a Heading,
     pub serial: u64,
     pub parts: Vec<RootPart>,
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub chapters: Vec<crdt::order::Section>,
 }
 
 #[derive(Serialize)]

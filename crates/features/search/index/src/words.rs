@@ -288,7 +288,7 @@ impl Searched<'_> {
         catalog
     }
 
-    /// Gives a catalog the captions, tags, comments and people that the albums have now.
+    /// Gives a catalog the captions, tags, comments, chapters and people that the albums have now.
     fn renew_notes(&self, catalog: &mut Catalog) {
         catalog.forget_notes();
 
@@ -301,6 +301,12 @@ impl Searched<'_> {
                 };
                 if let Some(number) = (self.number_of)(&file) {
                     catalog.add_text(number, field, text);
+                }
+            }
+
+            for (file, ..) in pool.album.words_in(&[note::Field::Position]) {
+                if let Some((number, title)) = (self.number_of)(&file).zip(pool.album.chapter_of(&file)) {
+                    catalog.add_text(number, Field::Chapter, title);
                 }
             }
 
@@ -360,8 +366,9 @@ fn in_stacks_of(pools: &[Pool<'_>], left_out: &[Hit]) -> HashSet<BlobHash> {
         return files;
     }
 
-    let is_about_photo =
-        |field: Field| matches!(field, Field::Caption | Field::Tag | Field::Comment | Field::Person);
+    let is_about_photo = |field: Field| {
+        matches!(field, Field::Caption | Field::Tag | Field::Comment | Field::Person | Field::Chapter)
+    };
     let described = left_out.iter().filter(|hit| hit.matched.iter().any(is_about_photo));
     for stacks in pools.iter().map(Pool::stacks) {
         files.extend(stacks.others(left_out.iter().map(|hit| hit.file), Reach::Beneath));

@@ -53,7 +53,7 @@ pub struct Demo {
     /// Keep the temporary folder with the peers' homes
     #[arg(long)]
     pub keep: bool,
-    /// A story's file, or a built-in story: add-wins, two-cameras, filter, edits-merge, ratings, partition, crash,
+    /// A story's file, or a built-in story: add-wins, two-cameras, filter, edits-merge, arrange, ratings, partition, crash,
     /// lost-message, lost-central, removed-member, strategies
     #[arg(value_name = "FILE", conflicts_with_all = ["gallery", "photos"])]
     pub story: Option<PathBuf>,

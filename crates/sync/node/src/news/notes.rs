@@ -48,6 +48,7 @@ pub(super) fn news_of_notes(
         let (name, hash) = match note.image {
             Some(file) => (album.images_of_blob(&file).into_iter().next()?.name, file.hex()),
             None if field.is_of_person()
+                || field.is_of_chapter()
                 || matches!(field, Field::Faces | Field::Published | Field::Description) =>
             {
                 Default::default()

@@ -2,6 +2,7 @@
 //! [`current`] keeps the result until entries, their names or their dates change.
 
 pub mod film_lengths;
+mod order;
 
 use std::collections::{BTreeMap, HashSet};
 use std::sync::{Arc, OnceLock};
@@ -11,6 +12,7 @@ use crdt::{Album, DatedFile};
 use parking_lot::Mutex;
 
 pub use self::film_lengths::FilmLengths;
+pub use self::order::{AlbumOrder, new_pen};
 use crate::run::Snapshot;
 use crate::stacks::{self, Stacks};
 
@@ -18,6 +20,7 @@ pub struct Timeline {
     tops: Vec<DatedFile>,
     stacks: Arc<Stacks>,
     films: OnceLock<HashSet<BlobHash>>,
+    order: order::KeptOrder,
     /// What it was made of: [`Album::entries_mark`], and whose entries count as own.
     source: (u64, Option<UserId>),
 }
@@ -67,7 +70,8 @@ pub fn current(node: &Snapshot, album: &Album) -> Arc<Timeline> {
         if stacks.entries_beneath() > 0 {
             tops.retain(|top| !stacks.is_beneath(&top.file));
         }
-        let timeline = Arc::new(Timeline { tops, stacks, films: OnceLock::new(), source });
+        let timeline =
+            Arc::new(Timeline { tops, stacks, films: OnceLock::new(), order: Default::default(), source });
         by_album().insert(album.id(), timeline.clone());
         timeline
     };

@@ -116,7 +116,7 @@ fn about_line(browser: &Browser) -> Line {
 fn about_photo(photo: &Photo, with_name: bool) -> Line {
     let mut line = Line::default();
     let name = with_name.then_some(&photo.name);
-    for text in name.into_iter().chain(&photo.caption).chain(&photo.recipe) {
+    for text in name.into_iter().chain(&photo.caption).chain(&photo.chapter).chain(&photo.recipe) {
         line.push(Style::Plain, text);
         line.push(Style::Dim, SEPARATOR);
     }

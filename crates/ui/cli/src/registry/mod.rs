@@ -27,6 +27,7 @@ use gallery_api::page_command::{InAllAlbums, PageRules};
 /// So `backup` notices a restored home before `publish` touches any of its links.
 static FEATURES: &[&FeatureEntry] = &[
     &albums_commands::table::FEATURE,
+    &chapters_commands::table::FEATURE,
     &editing_commands::table::FEATURE,
     &search_commands::table::FEATURE,
     &members_commands::table::FEATURE,

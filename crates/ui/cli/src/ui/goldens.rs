@@ -176,6 +176,7 @@ fn long_texts_of_others_stay_short_in_tables() {
     entry.recipe = Some(long.clone());
     entry.version_of = Some(long.clone());
     let reply = Reply::new(crate::api::Images {
+        chapters: Vec::new(),
         album: "trip".into(),
         images: vec![entry],
         stacked: None,

@@ -52,6 +52,10 @@ function ofNotes(who, { field, count, photos, notes }) {
     case "turn": return [tParts("{who} turned {what}", values)];
     case "top": return [tParts("{who} chose which version of {what} is shown", values)];
     case "published": return [value === "a guest link" ? tParts("{who} has made a guest link.", values) : tParts("{who} has published this album at {host}.", { ...values, host: value })]; // untranslated
+    case "chapter": return [value === null ? tParts("{who} removed a chapter", { who }) : key ? tParts("{who} changed a chapter", { who }) : tParts("{who} made a chapter", { who }), value ?? key];
+    case "intro":
+    case "rank": return [tParts("{who} changed a chapter", { who }), key];
+    case "position": return [tParts("{who} moved {what}", values), notes.every((note) => note.key === key) ? key : null];
     case "cover": return [tParts("{who} changed the cover", values)];
     case "description": return [tParts("{who} changed the description", values), value];
     case "deleted": return value === null ? undefined : [tParts("{who} deleted the album", values)];

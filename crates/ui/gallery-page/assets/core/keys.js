@@ -38,6 +38,7 @@ const KEYS = {
     ["1–5", t("Give stars; 0 takes them back")],
     ["D", t("Download")],
     ["F", t("Edit")],
+    ["Alt ↑ ↓", t("Move, in an arranged album")], // untranslated
     [t("Delete|key"), t("Move to the trash")],
   ],
   [t("Map")]: [

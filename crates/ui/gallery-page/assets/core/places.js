@@ -39,6 +39,7 @@ export const ALBUM_PLACES = [
   { name: "duplicates", folder: "duplicates", label: t("Duplicates"), icon: "copy", isInMenu: true },
   { name: "storage", folder: "storage", label: t("Storage"), icon: "safe", isInMenu: true },
   { name: "trash", folder: "trash", label: t("Trash"), icon: "trash", isInMenu: true },
+  { name: "book", folder: "book", label: t("Book"), icon: "print", isInMenu: true },
   { name: "stage", folder: "stage" },
   { name: "waiting", folder: "waiting", showsName: true },
   { name: "visitor", folder: "visitor", showsName: true },

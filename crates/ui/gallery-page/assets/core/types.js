@@ -76,6 +76,7 @@
  *   "purges": Rust.PurgeList,
  *   "call-back": Rust.RestoredImages,
  *   "filter": Rust.ChangeReport,
+ *   "chapters": Rust.ChapterList,
  *   "whole-trash": Rust.TrashContents,
  *   "set-aside": Rust.SetAsideList,
  *   "restore-set-aside": Rust.ChangeReport,
@@ -85,6 +86,7 @@
  * & Record<"rate" | "take-heart-back" | "remove" | "restore" | "undo", Rust.ChangeReport>
  * & Record<"tag" | "untag" | "caption" | "comment" | "set-date" | "set-place" | "set-top" | "rename-image" | "turn", Rust.NotedImages>
  * & Record<`${"name" | "unname" | "rename" | "split" | "hide" | "forget"}-person` | "merge-people" | "forbid-faces", Rust.NotedImages>
+ * & Record<"chapter" | "arrange", Rust.ChangedOrder>
  * & Record<"people" | "people-in", Rust.PeopleList>
  * & Record<"copy-image" | "move-image", Rust.CopiedImages>
  * & Record<"rename-album" | "describe-album" | "set-cover" | "delete-album", Rust.ChangedAlbum>

@@ -36,7 +36,10 @@ function keptText({ groups, left, edited = [], with_more: withMore = [], may_joi
   return [done, stay, stayEdited, wordsGone, published].filter(Boolean).join(" · ");
 }
 
-/** Outside an album a view gets the home in the place of `me`. @param {import("../core/types.js").ViewContext} context */
+/**
+ * Outside an album a view gets the home in the place of `me`.
+ * @param {import("../core/types.js").ViewContext} context @returns {import("../core/types.js").ViewContext}
+ */
 function inAllAlbums(context) {
   const { user, word, albums } = /** @type {import("../core/types.js").Home} */ (/** @type {unknown} */ (context.me));
   return { ...context, api: allAlbums, me: { album: t("All photos"), user, word, cards: albums } };

@@ -26,6 +26,10 @@ function orderButton({ tiles, turnOrder }) {
 
   const element = tool({ label: t("Oldest first"), icon: "sort", onClick });
   element.ariaPressed = String(tiles.isOldestFirst);
+
+  const showWhetherNeeded = () => (element.hidden = tiles.isArranged);
+  tiles.onChange(showWhetherNeeded);
+  showWhetherNeeded();
   return element;
 }
 

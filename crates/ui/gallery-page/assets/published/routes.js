@@ -49,6 +49,12 @@ async function filtered(edition, { name = "", new_since }) {
   });
 }
 
+/** Hits keep the album's order, under no headings. @param {Edition} edition @param {Entry[] | null} hits */
+function chaptersOf({ root: { chapters = [] } }, hits) {
+  if (!hits) return chapters;
+  return chapters.length > 0 && hits.length > 0 ? [{ title: null, text: null, count: hits.length }] : [];
+}
+
 export class PublishedApi extends Api {
   /** @param {Edition} edition */
   constructor(edition) {
@@ -82,7 +88,7 @@ export class PublishedApi extends Api {
         return { album, guest: true, published: true, may_download: originals };
       case "months": {
         const counts = monthsOf(hits?.map((entry) => [monthOf(entry), 1]) ?? parts.flatMap((part) => part.months));
-        return { ...counts, mark: String(serial), new_count: edition.countAddedAfter(seen) };
+        return { ...counts, chapters: chaptersOf(edition, hits), mark: String(serial), new_count: edition.countAddedAfter(seen) };
       }
       case "tiles": {
         const { offset = 0, limit = 0 } = question;

@@ -8,7 +8,7 @@ import { Problem, kindOf } from "./problems.js";
  * @import { Bytes, Keys } from "./keys.js"
  * @typedef {{id: string, size: number, piece: number}} Ref `size` bytes, in pieces of `piece` bytes.
  * @typedef {{file: Ref, months: [string, number][], added: [number, number][]}} Part It counts its photos by month and by serial.
- * @typedef {{album: string, description?: string, serial: number, originals: boolean, until?: string, ended?: boolean, answers?: string[], parts: Part[]}} Root
+ * @typedef {{album: string, description?: string, serial: number, originals: boolean, until?: string, ended?: boolean, answers?: string[], parts: Part[], chapters?: import("../../replies.js").Section[]}} Root
  * @typedef {{shelf?: import("./kept.js").Shelf} & import("../core/sources.js").BlobOptions} ReadOptions Without a shelf it is not kept.
  */
 

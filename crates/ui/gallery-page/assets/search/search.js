@@ -70,9 +70,10 @@ export class Search {
     this.#tag.addEventListener("change", onChange);
     this.#order.addEventListener("change", () => {
       const { value } = this.#order;
-      // Without a search these two are the order of the timeline itself, which is remembered.
-      const isOfTimeline = this.#isOfTimeline && BY_DAY.includes(value);
-      if (isOfTimeline) tiles.isOldestFirst = value === "oldest";
+      // Without a search these are the order of the timeline itself, which is remembered.
+      const isOfTimeline = this.#isOfTimeline && (BY_DAY.includes(value) || value === "album");
+      if (isOfTimeline && value !== "album") tiles.isOldestFirst = value === "oldest";
+      if (isOfTimeline && this.#hasAlbumOrder) tiles.order = value === "album" ? "album" : "date";
       this.#chosenOrder = isOfTimeline ? "" : value;
       this.#draw();
       onChange();
@@ -104,6 +105,11 @@ export class Search {
   /** Whether the timeline can list what is wanted by itself. */
   get #isOfTimeline() {
     return !this.#wanted || Boolean(this.#name);
+  }
+
+  get #hasAlbumOrder() {
+    const { tiles } = this.#parts;
+    return this.#isOfTimeline && (tiles.isArranged || tiles.order !== null);
   }
 
   get #timelineOrder() {
@@ -257,13 +263,14 @@ export class Search {
   #draw() {
     const [{ api, me }, { field }, wanted, hits] = [this.#album, this.#parts, this.#wanted, this.#hits];
     const isDeclined = recall("model") === "declined";
-    const state = JSON.stringify([wanted, { ...hits, files: null, months: null }, this.#orderNow, this.#places, isDeclined, isIndexing()]);
+    const state = JSON.stringify([wanted, { ...hits, files: null, months: null }, this.#orderNow, this.#hasAlbumOrder, this.#parts.tiles.order, this.#places, isDeclined, isIndexing()]);
     // What is drawn anew loses the focus.
     if (me.guest || state === this.#drawn) return;
     this.#drawn = state;
     const hadFocus = this.#notes.contains(document.activeElement);
     fill(this.#order, Object.entries(ORDERS).slice(this.#isRanked ? 0 : 1).map(([value, label]) => h("option", { value }, label)));
-    this.#order.value = this.#orderNow;
+    if (this.#hasAlbumOrder) this.#order.prepend(h("option", { value: "album" }, t("The album's order")));
+    this.#order.value = this.#hasAlbumOrder && !this.#chosenOrder && this.#parts.tiles.order !== "date" ? "album" : this.#orderNow;
     this.#subject.hidden = !wanted || Boolean(wanted.words);
     const title = h("bdi", null, wanted?.similar ? t("Similar to {name}", { name: hits?.title ?? "…" }) : hits ? placeTitle(hits) : wanted?.place);
     if (!this.#subject.hidden) fill(this.#subject, wanted?.similar ? thumbnail(api, api.isAll ? null : { hash: wanted.similar }) : icon("place"), title);

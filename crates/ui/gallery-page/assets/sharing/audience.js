@@ -70,5 +70,5 @@ export async function getsNote(api) {
   const what = (/** @type {string[]} */ keys) => ({ what: listed(keys.map((key) => words[key] ?? key)) });
 
   const further = ofGuests.filter((key) => !ofVisitors.includes(key));
-  return h("p", { class: "muted" }, t("A link also shows of each photo: {what}.", what(ofVisitors)), " ", t("Guests here also see: {what}.", what(further)));
+  return h("p", { class: "muted" }, t("A link also shows of each photo: {what}.", what(ofVisitors)), " ", t("It shows the titles and texts of their chapters."), " ", t("Guests here also see: {what}.", what(further)));
 }

@@ -63,6 +63,7 @@ export function actionsFor(targets) {
     [mayCorrect, "turn", t("Turn right"), "turn", () => turn(targets, 1)],
     [mayCorrect, "turn-left", t("Turn left"), "turn-left", () => turn(targets, 3)],
     [mayEdit && images.some(isStill), "filter", t("Apply a filter"), "filter", () => filter(targets)],
+    [mayEdit && !images[0].album_ids, "chapter", t("Put into a chapter"), "caption", () => putIntoChapter(targets)],
     [mayRate(targets), "copy", t("Add to an album"), "albums", () => copy(targets)],
     // A photo that other albums have too would seem to stay.
     [mayRemove && isInOneAlbum, "move", t("Move to another album"), "move", async () => (await import("./copying.js")).move(targets)],
@@ -223,6 +224,9 @@ async function filter({ api, images: chosen }) {
   ];
   return change(api, answer, parts.filter(Boolean).join(" · ") || tn(images.length, "Edited {n} photo", "Edited {n} photos"), await offerRecipe({ api, images }, recipe).catch(() => null));
 }
+
+/** @param {Targets} targets */
+const putIntoChapter = async ({ api, images }) => (await import("../chapters/dialogs.js")).putIntoChapter(api, images);
 
 /** @param {Targets} targets */
 const copy = async (targets) => (await import("./copying.js")).copy(targets);

@@ -12,7 +12,7 @@ const ON_DESKTOP = ["download", "link", "tag", "date", "turn", "filter", "copy",
 /** A list that was opened for one purpose has only these buttons, on any screen. Each row begins with that purpose. */
 const FOR_ONE_PURPOSE = [["let-out", "remove"], ["add-here"]];
 /** After these the chosen photos are gone, or lie beneath new versions. */
-const ENDS_CHOICE = ["remove", "move", "filter", "let-out", "not-person", "other-person"];
+const ENDS_CHOICE = ["remove", "move", "filter", "chapter", "let-out", "not-person", "other-person"];
 /** In a longer menu than this, those that change the photos are one tap further. */
 const UNFOLDED_MAX = 6;
 const CHANGES = ["person", "tag", "date", "place", "turn", "turn-left", "filter"];

@@ -6,21 +6,22 @@ import { h } from "../core/dom.js";
 import { change, withProgress } from "../core/feedback.js";
 import { tickBox } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
+import { isAtLeast } from "../core/rights.js";
 import { named } from "./actions.js";
 
 /** @typedef {import("./actions.js").Targets} Targets */
 
 /**
  * Asks for the other album, and whether other people's comments go along. Resolves to null if the user cancels.
- * @param {Targets} targets @param {string} title
+ * @param {Targets} targets @param {string} title @param {import("../core/dom.js").ButtonOptions} [otherButton]
  */
-async function askDestination({ api, images }, title) {
+async function askDestination({ api, images }, title, otherButton) {
   const tick = tickBox(t("Take all comments along, also private ones and those of other people"));
   const note = [
     whatGoesAlong(images),
     images.some(({ comments, beneath }) => comments || beneath) && tick.element,
   ];
-  const album = await chooseAlbum(api.id, `${title} · ${named(images)}`, note);
+  const album = await chooseAlbum(api.id, `${title} · ${named(images)}`, note, "", otherButton);
   return album && { album, withAllComments: tick.input.checked };
 }
 
@@ -38,7 +39,13 @@ export function whatGoesAlong(images) {
 
 /** @param {Targets} targets */
 export async function copy(targets) {
-  const wish = await askDestination(targets, t("Add to an album"));
+  const { api, me, images } = targets;
+  let wantsChapter = false;
+  // For the same people, a chapter keeps the photos apart without copies whose captions drift.
+  const asChapter = { label: t("A chapter instead"), onClick: () => (wantsChapter = true) };
+
+  const wish = await askDestination(targets, t("Add to an album"), !images[0].album_ids && isAtLeast(me, "contributor") ? asChapter : undefined);
+  if (wantsChapter) return (await import("../chapters/dialogs.js")).putIntoChapter(api, images);
   return wish && addToAlbum(targets, wish.album, wish.withAllComments);
 }
 

@@ -7,7 +7,7 @@ import { exactQuery } from "../core/editions.js";
 import { Layout, tilesOfDay } from "./layout.js";
 import { shapeFor } from "./rows.js";
 import { Scroller } from "./scroller.js";
-import { TileElement, headingElement } from "./tile.js";
+import { TileElement, chapterElement, headingElement } from "./tile.js";
 
 /**
  * @typedef {import("../core/types.js").Tile} Tile
@@ -20,6 +20,7 @@ import { TileElement, headingElement } from "./tile.js";
  * @property {(tile: Tile) => string} linkOf
  * @property {import("./choice.js").Choice | null} choice
  * @property {() => void} onDraw
+ * @property {(chapter: {title: string, text: string | null}) => unknown} [editChapter] Only for those who may.
  * @property {AbortSignal} signal
  */
 
@@ -34,7 +35,7 @@ export class Grid {
   element = h("div", { class: "timeline-scroll", tabindex: "-1" });
   #options;
   #scroller = new Scroller(this.element, this.#canvas, (byUser) => this.#moved(byUser));
-  #layout = new Layout([], shapeFor(1000), true);
+  #layout = new Layout({ months: [], chapters: [], isByDay: true }, shapeFor(1000));
   /** Whether the list has changed, and the layout is still the old one. */
   #isStale = false;
   #rebuilds = 0;
@@ -185,7 +186,7 @@ export class Grid {
     const number = ++this.#rebuilds;
     const isOvertaken = () => number !== this.#rebuilds || signal.aborted;
     this.#isStale ||= hasListChanged;
-    const layout = new Layout(tiles.months, shapeFor(Math.max(200, this.#canvas.clientWidth)), tiles.isByDay);
+    const layout = new Layout(tiles, shapeFor(Math.max(200, this.#canvas.clientWidth)), (chapter, width) => this.#measure(chapter, width));
     const start = this.#start;
     const findAnchor = () => (start === null ? this.#anchor() : start.offset || start.y ? { ...start } : null);
     const before = findAnchor();
@@ -215,6 +216,16 @@ export class Grid {
     if (anchor) this.#scroller.adjust(layout.height, this.#topFor(anchor));
     else this.#scroller.jump(layout.height, this.#topFor(null));
     this.draw();
+  }
+
+  /** The height of a chapter's heading, whose text may take many lines. @param {import("./tiles.js").Chapter} chapter @param {number} width */
+  #measure(chapter, width) {
+    const heading = chapterElement(chapter, this.#options.editChapter);
+    Object.assign(heading.style, { width: `${width}px`, contain: "none", visibility: "hidden" });
+    this.#canvas.append(heading);
+    const height = heading.offsetHeight;
+    heading.remove();
+    return height;
   }
 
   /** By how many places the photos on the screen have moved in the list. @param {number} offset @param {Tile} tile */
@@ -304,6 +315,11 @@ export class Grid {
     };
     for (const block of this.#layout.blocksIn(top - DRAW_BEYOND, bottom + DRAW_BEYOND)) {
       if (!block.rows) put(other(`${block.first}`, () => h("div", { class: "timeline-waiting" })), [0, block.top, width, block.height]);
+      const { chapter } = block;
+      if (chapter && block.rows) {
+        const heading = other(JSON.stringify([block.first, chapter.title, chapter.text]), () => chapterElement(chapter, this.#options.editChapter));
+        put(heading, [0, block.top, width, block.rows[0].heading]);
+      }
       for (const row of block.rows ?? []) {
         const y = block.top + row.top + row.heading;
         if (y + row.height < top - DRAW_BEYOND || y > bottom + DRAW_BEYOND) continue;

@@ -50,7 +50,8 @@ export function listenToPointer({ grid, choice, open }) {
     [pointerType, wasHeld] = [event.pointerType, false];
     clearTimeout(holdTimer);
     const shown = grid.tileAt(event.target);
-    if (!choice || pointerType !== "touch" || !event.isPrimary) return;
+    // The default is prevented if the finger is to drag the photo.
+    if (!choice || pointerType !== "touch" || !event.isPrimary || event.defaultPrevented) return;
     holdTimer = setTimeout(() => {
       if (!shown?.tile) return;
       wasHeld = true;

@@ -1,4 +1,4 @@
-// Where each photo of the timeline lies. The list is cut into blocks of about a hundred photos, by the counts of the months alone.
+// Where each photo of the timeline lies. The list is cut into blocks of about a hundred photos, by the counts of the months or chapters.
 // A block has a guessed height until its tiles are loaded and broken into rows. Only the blocks near the screen keep their rows.
 
 import { guessHeight, justify, ratioOf } from "./rows.js";
@@ -6,9 +6,10 @@ import { guessHeight, justify, ratioOf } from "./rows.js";
 /**
  * @typedef {import("../core/types.js").Tile} Tile
  * @typedef {import("./rows.js").Shape} Shape
+ * @typedef {import("./tiles.js").Chapter} Chapter
  * @typedef {{tile: Tile, offset: number, begins: "month" | "day" | null, left: number, width: number}} Cell
  * @typedef {{top: number, heading: number, height: number, cells: Cell[]}} Row `top` counts from the top of its block.
- * @typedef {{first: number, end: number, top: number, height: number, rows: Row[] | null}} Block
+ * @typedef {{first: number, end: number, top: number, height: number, rows: Row[] | null, chapter?: Chapter}} Block `chapter` is one that begins with it.
  */
 
 const BLOCK_MIN = 40; // photos; fewer could not always be broken into full rows
@@ -37,16 +38,44 @@ export class Layout {
   #blocks = [];
   #shape;
   #hasHeadings;
+  #heightOfHeading;
 
-  /** @param {{count: number}[]} months @param {Shape} shape @param {boolean} hasHeadings */
-  constructor(months, shape, hasHeadings) {
+  /**
+   * @param {{months: {count: number}[], chapters: Chapter[], isByDay: boolean}} list
+   * @param {Shape} shape
+   * @param {(chapter: Chapter, width: number) => number} [heightOfHeading]
+   */
+  constructor({ months, chapters, isByDay }, shape, heightOfHeading) {
     this.#shape = shape;
-    this.#hasHeadings = hasHeadings;
+    this.#hasHeadings = isByDay && chapters.length === 0;
+    this.#heightOfHeading = heightOfHeading;
+
+    if (chapters.length > 0) this.#cutByChapters(chapters);
+    else this.#cutByMonths(months);
+    this.#stack();
+  }
+
+  /** Each chapter begins a block, and so a row. @param {Chapter[]} chapters */
+  #cutByChapters(chapters) {
+    const hasTitles = chapters.some(({ title }) => title);
+    let first = 0;
+    for (const chapter of chapters) {
+      const [start, last] = [first, first + chapter.count];
+      while (first < last) {
+        const end = last - first >= BLOCK_USUAL + BLOCK_MIN ? first + BLOCK_USUAL : last;
+        this.#blocks.push({ first, end, top: 0, height: guessHeight(end - first, this.#shape), rows: null, chapter: hasTitles && first === start ? chapter : undefined });
+        first = end;
+      }
+    }
+  }
+
+  /** @param {{count: number}[]} months */
+  #cutByMonths(months) {
     // The cuts are made from the oldest end, so that new photos leave the rows of older ones as they are.
     let end = months.reduce((sum, month) => sum + month.count, 0);
     let first = end;
     const cut = (/** @type {number} */ at) => {
-      this.#blocks.push({ first: at, end, top: 0, height: guessHeight(end - at, shape), rows: null });
+      this.#blocks.push({ first: at, end, top: 0, height: guessHeight(end - at, this.#shape), rows: null });
       end = at;
     };
     for (const { count } of [...months].reverse()) {
@@ -56,7 +85,6 @@ export class Layout {
     }
     if (end > 0) cut(0);
     this.#blocks.reverse();
-    this.#stack();
   }
 
   get height() {
@@ -98,7 +126,9 @@ export class Layout {
       begins: this.#hasHeadings ? beginning(tile, index ? tiles[index - 1] : before) : null,
     }));
     const { rows, height } = justify(items, this.#shape);
-    block.height = height;
+    const heading = (block.chapter && this.#heightOfHeading?.(block.chapter, this.#shape.width)) ?? 0;
+    rows.forEach((row, index) => (row[index === 0 ? "heading" : "top"] += heading));
+    block.height = height + heading;
     block.rows = rows.map((row) => ({
       ...row,
       cells: row.cells.map(({ index, left, width }) => ({

@@ -25,7 +25,7 @@ async function downloadAll({ api, me }, tiles, actionId) {
  * @param {Parameters<typeof downloadAll>[0]} album
  * @param {Timeline} timeline
  */
-export function listActions(album, { tiles, turnOrder, startSlideshow }) {
+export function listActions(album, { tiles, turnOrder, listIn, startSlideshow }) {
   if (tiles.total === 0) return [];
 
   const slideshow = { label: t("Slideshow"), icon: "slideshow", onClick: () => startSlideshow().catch(showError) };
@@ -35,10 +35,17 @@ export function listActions(album, { tiles, turnOrder, startSlideshow }) {
   };
   const playFromOldest = () => turnOrder().then(startSlideshow).catch(showError);
 
-  return [
+  const byDate = [
     { label: tiles.isOldestFirst ? t("Newest first") : t("Oldest first"), icon: "sort", onClick: onTurn },
+    ...(tiles.order === "date" ? [{ label: t("The album's order"), icon: "sort", onClick: () => listIn(null) }] : []),
     slideshow,
     ...(tiles.isOldestFirst ? [] : [{ label: t("Play from the beginning"), icon: "slideshow", onClick: playFromOldest }]),
+  ];
+  // A published page has its list in one order only.
+  const arranged = [...(album.me.published ? [] : [{ label: t("By date"), icon: "sort", onClick: () => listIn("date") }]), slideshow];
+
+  return [
+    ...(tiles.isArranged ? arranged : byDate),
     { label: t("Download"), icon: "download", onClick: () => downloadAll(album, tiles, "download").catch(showError) },
     ...(album.me.guest ? [] : [{ label: t("Download as JPEG…"), icon: "download", onClick: () => downloadAll(album, tiles, "download-jpeg").catch(showError) }]),
   ];

@@ -22,7 +22,7 @@ export class Scrubber {
     this.#hint,
     this.#handle,
   );
-  /** @type {{month: string, first: number}[]} */
+  /** @type {{month: string, title?: string | null, first: number}[]} */
   #months = [];
   #total = 0;
   #yearsHeight = 0;
@@ -56,11 +56,12 @@ export class Scrubber {
     signal.addEventListener("abort", () => clearTimeout(this.#awakeTimer));
   }
 
-  /** @param {import("./tiles.js").Month[]} months @param {boolean} isByDay */
-  setMonths(months, isByDay) {
+  /** @param {import("./tiles.js").TileList} list */
+  setList({ months, chapters, isByDay }) {
+    const parts = chapters.length > 0 ? chapters.map(({ title, count }) => ({ month: "", title, count })) : months;
     this.#total = 0;
-    this.#months = months.map(({ month, count }) => ({ month: isByDay ? month : "", first: (this.#total += count) - count }));
-    this.element.ariaValueMax = `${Math.max(0, months.length - 1)}`;
+    this.#months = parts.map(({ count, ...part }) => ({ ...part, month: isByDay ? part.month : "", first: (this.#total += count) - count }));
+    this.element.ariaValueMax = `${Math.max(0, parts.length - 1)}`;
     this.#drawYears();
   }
 
@@ -94,7 +95,8 @@ export class Scrubber {
 
   /** @param {number} offset */
   #textAt(offset) {
-    const { month } = this.#months[this.#indexAt(offset)];
+    const { month, title } = this.#months[this.#indexAt(offset)];
+    if (title) return title;
     return month ? monthText(month) : t("{done} of {total}", { done: offset + 1, total: this.#total });
   }
 

@@ -1,6 +1,6 @@
-// The elements of the timeline: the tile of one photo with its marks, and the heading of a day.
+// The elements of the timeline: the tile of one photo with its marks, and the headings of a day and of a chapter.
 
-import { h, icon } from "../core/dom.js";
+import { button, h, icon } from "../core/dom.js";
 import { isBuiltInLocale, locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { sources } from "../core/sources.js";
@@ -137,4 +137,10 @@ export function headingElement({ tile, begins, offset }, room, canChoose) {
     begins === "month" && h("h2", { class: hasRoomForMonth ? null : "visually-hidden" }, month(tile.taken)),
     canChoose ? h("button", chooses, text) : h("span", {}, text),
   );
+}
+
+/** @param {import("./tiles.js").Chapter} chapter @param {import("./grid.js").Options["editChapter"]} edit */
+export function chapterElement({ title, text }, edit) {
+  const editButton = title && edit && button({ label: t("Change {title}", { title }), icon: "pencil", iconOnly: true, kind: "plain", onClick: () => edit({ title, text }) });
+  return h("div", { class: "chapter-heading" }, h("div", null, h("h2", { dir: "auto" }, title ?? t("More photos")), editButton), text && h("p", { dir: "auto" }, text));
 }

@@ -8,6 +8,7 @@ import { OldestFirst } from "./oldest_first.js";
 /**
  * @typedef {import("../core/types.js").Tile} Tile
  * @typedef {import("../core/api.js").Api} Api
+ * @typedef {import("../../replies.js").Section} Chapter The one without a title has the photos that are in none.
  * @typedef {{month: string, count: number}} Month `month` is `2024-07`, or `none`.
  * @typedef {{favourites?: boolean, films?: boolean, new_since?: string, day?: string, tag?: string, person?: string, name?: string}} View Which photos are listed.
  * @typedef {object} Listing Photos that are not listed as the timeline has them: hits, or another order.
@@ -32,6 +33,10 @@ export class TileList {
   total = 0;
   /** @type {Month[]} */
   months = [];
+  /** Empty unless the list is in the album's own order. @type {Chapter[]} */
+  chapters = [];
+  /** What the next `reload` asks for. Without it, an album that is arranged has its own order. @type {"date" | "album" | null} */
+  order = null;
   /** Stands for what the album has now. */
   mark = "";
   /** How many photos others have added since the mark `seen`. */
@@ -78,9 +83,20 @@ export class TileList {
     if (this.#orderKey) remember(this.#orderKey, isOldestFirst ? "oldest" : "newest");
   }
 
-  /** Whether the list is in the order of the days. */
+  /** Whether the list is the timeline, or hits in the order of their days. */
   get isByDay() {
     return this.#listing?.months !== null;
+  }
+
+  /** Whether the list is in the album's own order. */
+  get isArranged() {
+    return this.chapters.length > 0;
+  }
+
+  /** @param {number} offset */
+  chapterAt(offset) {
+    let end = 0;
+    return this.chapters.find(({ count }) => (end += count) > offset);
   }
 
   get isFiltered() {
@@ -103,7 +119,8 @@ export class TileList {
     const answer = listing ?? (await this.#api.get("api/months", { ...this.#query(), today: today() }));
     if (number !== this.#reloads) return;
     [this.#listing, this.total, this.months] = [listing, answer.total, answer.months ?? [{ month: "none", count: answer.total }]];
-    this.#backwards = this.isOldestFirst && !listing ? new OldestFirst(this.months) : null;
+    this.chapters = answer.chapters ?? [];
+    this.#backwards = this.isOldestFirst && !listing && !this.isArranged ? new OldestFirst(this.months) : null;
     this.months = this.#backwards?.months ?? this.months;
     this.mark = answer.mark ?? this.mark;
     // With a filter, the server counts only what passes it.
@@ -148,7 +165,7 @@ export class TileList {
   async positionOf(hash, near = 0) {
     if (this.#listing) return this.#listing.positionOf(hash, near);
     try {
-      const { offset } = await this.#api.get(`api/position/${hash}`, this.#viewQuery());
+      const { offset } = await this.#api.get(`api/position/${hash}`, { ...this.#viewQuery(), order: this.order });
       return this.#backwards?.mirror(offset) ?? offset;
     } catch (error) {
       if (error instanceof ApiError && error.code === "not_found") return null;
@@ -161,7 +178,7 @@ export class TileList {
   }
 
   #query() {
-    return { ...this.#viewQuery(), seen: this.#seen };
+    return { ...this.#viewQuery(), seen: this.#seen, order: this.order };
   }
 
   /** @param {number} number */

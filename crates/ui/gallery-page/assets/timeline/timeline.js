@@ -109,13 +109,15 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
   };
   const address = new PhotoAddress({ api, me, tiles, base, onClose, signal });
   const linkOf = (/** @type {{hash: string}} */ { hash }) => address.of(hash);
+  /** @type {import("./grid.js").Options["editChapter"]} */
+  const editChapter = me.guest || !hasRightToAdd ? undefined : (chapter) => import("../chapters/dialogs.js").then((dialogs) => dialogs.editChapter(api, chapter)).catch(showError);
   /** @type {Grid} */
-  const grid = new Grid({ api, tiles, intro, linkOf, choice, onDraw: () => scrubber.show(grid.place, grid.isLong), signal });
+  const grid = new Grid({ api, tiles, intro, linkOf, choice, editChapter, onDraw: () => scrubber.show(grid.place, grid.isLong), signal });
 
   scrubber.element.addEventListener("wheel", ({ deltaY }) => grid.element.scrollBy(0, deltaY), { passive: true });
   grid.startAt(start, y);
   // Only a list that its address describes will be the same when the user comes back.
-  const comesBack = () => listAddress !== base || (tiles.isByDay && !filter.narrows);
+  const comesBack = () => listAddress !== base || (tiles.isByDay && !tiles.order && !filter.narrows);
   beforeLeaving(() => keepPlace(placeKey(), comesBack() ? grid.exactPlace : null), signal);
 
   function showChoice() {
@@ -130,7 +132,7 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
 
   function showCounts() {
     fill(facts, summary(tiles, filter.narrows));
-    scrubber.setMonths(tiles.months, tiles.isByDay);
+    scrubber.setList(tiles);
     if (tiles.total) return fill(empty);
     const nothingFound = { icon: "search", title: t("Nothing found"), text: filter.nothingText };
     if (filter.narrows) return fill(empty, emptyState(nothingFound, button({ label: t("Show all"), onClick: () => filter.clear() })));
@@ -186,5 +188,12 @@ export async function showTimeline(root, { api, me, parts, signal }, base, { fav
     await grid.rebuilt;
   }
 
-  return { head, tiles, choice, settled, navigate, turnOrder, startSlideshow };
+  /** Lists an arranged album by date, or any album in its own order. @param {TileList["order"]} order */
+  async function listIn(order) {
+    tiles.order = order;
+    await listAnew();
+    filter.followOrder();
+  }
+
+  return { head, tiles, grid, listIn, choice, settled, navigate, turnOrder, startSlideshow };
 }

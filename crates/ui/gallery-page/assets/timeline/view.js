@@ -3,7 +3,7 @@
 import { chooseFromPhotos } from "../all/adding.js";
 import { home } from "../core/api.js";
 import { button, fill, h, icon } from "../core/dom.js";
-import { showError } from "../core/feedback.js";
+import { showError, toast } from "../core/feedback.js";
 import { isEnglish, t, tn } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
@@ -28,7 +28,16 @@ export async function show(root, context) {
     const { albums } = await home.get("api/home", {}, signal);
     return albums.find((album) => album.id === api.id);
   };
-  const [timeline, album] = await Promise.all([showTimeline(root, context, base, { otherWayToAdd: chooseFromPhotos(context) }), findAlbum()]);
+  const mayArrange = isAtLeast(me, "contributor");
+  const loadArranging = () => import("../chapters/arranging.js");
+  /** @type {import("./actions.js").MoreActions} */
+  const moreActions = (images) => {
+    const onClick = async () => (await loadArranging()).openMoveMenu(api, timeline, /** @type {import("../core/types.js").Tile[]} */ (images));
+    return mayArrange && timeline.tiles.isArranged ? [{ id: "arrange", label: t("Move…"), icon: "sort", onClick }] : [];
+  };
+
+  /** @type {[import("../chapters/arranging.js").Timeline, import("../core/types.js").Album | undefined]} */
+  const [timeline, album] = await Promise.all([showTimeline(root, context, base, { moreActions, otherWayToAdd: chooseFromPhotos(context) }), findAlbum()]);
   const { head, tiles, settled, navigate } = timeline;
 
   const standing = h("p", { class: "album-standing" });
@@ -63,9 +72,16 @@ export async function show(root, context) {
   const share = () => import("../sharing/share.js").then(({ openShare }) => openShare({ api, me })).catch(showError);
   const sharing = isAtLeast(me, "contributor") ? [{ label: t("Share"), icon: "link", onClick: share }] : [];
   const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
+  async function beginArranging() {
+    await timeline.listIn("album");
+    toast(t("Drag photos to their places. With a finger, choose a photo first, and then hold it."));
+  }
+  const openChapters = () => import("../chapters/dialogs.js").then((dialogs) => dialogs.openChapters(context)).catch(showError);
+  const arranging = () => [{ label: t("Arrange"), icon: "sort", onClick: beginArranging }, { label: t("Chapters"), icon: "caption", onClick: openChapters }];
+
   const loadAlbumEntries = async () => {
     const { albumActions } = await import("../albums/actions.js");
-    return [isAtLeast(me, "contributor") && chooseFromPhotos(context), ...(wide.offsetWidth ? [] : sharing), ...albumActions(target)];
+    return [isAtLeast(me, "contributor") && chooseFromPhotos(context), ...(mayArrange && tiles.total > 0 ? arranging() : []), ...(wide.offsetWidth ? [] : sharing), ...albumActions(target)];
   };
   head.tools.firstElementChild?.after(wide);
   head.tools.append(listMenu(context, timeline, loadAlbumEntries));
@@ -74,5 +90,6 @@ export async function show(root, context) {
   if (isAtLeast(me, "contributor")) settled.then(() => publicMark.before(waitingMark(context, tiles)));
   settled.then(async () => head.notes.append((await import("../stage/banner.js")).stageBanner({ api, me, signal }))).catch(() => {});
   settled.then(async () => head.notes.append((await import("../succession/notes.js")).successionNotes({ albumId: api.id, isAbovePhotos: true, signal }))).catch(() => {});
+  if (mayArrange) settled.then(loadArranging).then(({ listenToArranging }) => listenToArranging(api, timeline, signal)).catch(() => {});
   return { navigate };
 }

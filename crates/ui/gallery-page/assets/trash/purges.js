@@ -214,7 +214,10 @@ export function purgeList(me, onChange, signal) {
     fillList(outOfReach, [...warnings], problemLine);
     outOfReach.hidden = !warnings.size;
     parts.sort((one, other) => other.at.localeCompare(one.at));
-    const rows = [...Map.groupBy(parts, ({ change, id }) => change ?? id).values()].map((together) => rowOf(together, isOnlyAlbum));
+    /** @type {Record<string, Row["parts"]>} */
+    const byDeletion = {};
+    for (const part of parts) (byDeletion[part.change ?? part.id] ??= []).push(part);
+    const rows = Object.values(byDeletion).map((together) => rowOf(together, isOnlyAlbum));
     fillList(list, rows, row);
     element.hidden = !rows.length;
   }

@@ -14,9 +14,11 @@ var album = {
   /** How many photos have a date. The others are at the end in both orders. */
   dated: 0,
   isOldestFirst: false,
+  /** Whether it has its own order. `months` then has its chapters. */
+  isArranged: false,
   /** The position of the photo that has the focus, or fills the screen. */
   position: 0,
-  /** In the order shown, each with the position of its first photo. @type {{month: string, first: number}[]} */
+  /** In the order shown, each with the position of its first photo. @type {{month: string, first: number, title?: string | null, text?: string | null}[]} */
   months: [],
   /** @type {Record<number, Photo[]>} */
   pages: {},
@@ -91,6 +93,19 @@ function setMonths(counts) {
   album.waiting = {};
 }
 
+/** @param {{title: string | null, text: string | null, count: number}[]} chapters None unless the album has its own order. */
+function setChapters(chapters) {
+  album.isArranged = chapters.length > 0;
+  if (!album.isArranged) return;
+
+  var end = 0;
+  album.isOldestFirst = false;
+  album.months = chapters.map(function (chapter) {
+    end += chapter.count;
+    return { month: "", first: end - chapter.count, title: chapter.title, text: chapter.text };
+  });
+}
+
 function forgetAlbum() {
   setMonths([]);
   album.position = 0;
@@ -108,6 +123,7 @@ function readAlbum(done) {
       // Keys that were pressed meanwhile still count.
       var steps = album.position - position;
       setMonths(answer.months);
+      setChapters(answer.chapters);
 
       if (found) album.position = mirrored(found.offset) + steps;
       album.position = Math.max(0, Math.min(album.position, album.total - 1));

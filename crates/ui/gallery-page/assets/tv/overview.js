@@ -28,10 +28,8 @@ var pageDownButton = add(overview.element, "pager down", "▼"); // untranslated
 var actions = [];
 
 function listActions() {
-  actions = [
-    { label: t("Start a slideshow"), choose: openSlides.bind(null, true) },
-    { label: album.isOldestFirst ? t("Show the newest first") : t("Show the oldest first"), choose: turnOrder },
-  ];
+  actions = [{ label: t("Start a slideshow"), choose: openSlides.bind(null, true) }];
+  if (!album.isArranged) actions.push({ label: album.isOldestFirst ? t("Show the newest first") : t("Show the oldest first"), choose: turnOrder });
   if (fullScreenMethod()) actions.push({ label: t("Full screen"), choose: enterFullScreen });
 }
 
@@ -54,9 +52,10 @@ function turnOrder() {
   });
 }
 
-/** @param {string} month */
-function monthLabel(month) {
-  return month === "none" ? t("No date") : dateText(month);
+/** @param {{month: string, title?: string | null}} entry */
+function monthLabel(entry) {
+  if (album.isArranged) return entry.title || (album.months.length > 1 ? t("More photos") : t("Photos"));
+  return entry.month === "none" ? t("No date") : dateText(entry.month);
 }
 
 /** The index of the month that has the photo at this position. @param {number} position */
@@ -94,7 +93,7 @@ function drawMenu() {
   var list = add(menuElement, "months");
   album.months.slice(first, first + MONTHS_IN_SIGHT).forEach(function (entry, offset) {
     var index = first + offset;
-    var item = add(list, "item", monthLabel(entry.month));
+    var item = add(list, "item", monthLabel(entry));
     if (index === current) item.className += overview.item < actions.length ? " current" : " focus";
 
     item.onclick = function () {
@@ -160,7 +159,7 @@ function placeTile(tile, position) {
 
   var month = album.months[monthAt(position)];
   var label = /** @type {HTMLElement} */ (tile.lastChild);
-  label.textContent = month.first === position ? monthLabel(month.month) : "";
+  label.textContent = month.first === position ? monthLabel(month) : "";
 
   tile.onclick = function () {
     album.position = position;

@@ -89,7 +89,11 @@ function drawSlide() {
   var photo = photoAt(album.position);
   if (!photo) return loadPhotos(album.position, drawSlide);
 
-  slideCaption.textContent = photo.caption || "";
+  // The first photo of a chapter has its title and its text.
+  var begun = album.months.filter(function (entry) {
+    return entry.first === album.position;
+  })[0];
+  slideCaption.textContent = [begun && begun.title, begun && begun.text, photo.caption].filter(Boolean).join(" · ");
   slideFacts.textContent = (photo.taken ? dateText(photo.taken) + " · " : "") + (album.position + 1) + " / " + album.total;
 
   var source = pictureAddress("large", photo);

@@ -22,10 +22,10 @@ function entryOf(photo) {
 /** What a published page reads of its album, all in memory. Nothing in it counts as new. */
 class ListedEdition {
   /** @param {View} view */
-  constructor({ album, originals, photos }) {
+  constructor({ album, originals, photos, chapters }) {
     this.entries = photos.map(entryOf);
     this.known = new Map(this.entries.map((entry, offset) => [hashOf(entry), { entry, offset }]));
-    this.root = { album, originals, serial: 0, parts: [{ months: this.entries.map((entry) => [monthOf(entry), 1]) }] };
+    this.root = { album, originals, chapters, serial: 0, parts: [{ months: this.entries.map((entry) => [monthOf(entry), 1]) }] };
   }
 
   countAddedAfter() {

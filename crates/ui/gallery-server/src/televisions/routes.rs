@@ -116,7 +116,7 @@ fn outside_view() -> TimelineView {
 
 async fn count_months(State(gallery): GalleryState, tv: Admitted) -> Outcome {
     let counts = gallery.node.ask(Months { album: Some(tv.album), view: outside_view() }).await?;
-    Ok(plain_json(&json!({"months": counts.months})))
+    Ok(plain_json(&json!({"months": counts.months, "chapters": counts.chapters})))
 }
 
 #[derive(Deserialize)]

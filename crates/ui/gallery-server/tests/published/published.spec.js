@@ -395,3 +395,20 @@ test("an AVIF and a panorama are published large @desktop", async ({ page, alice
     await page.keyboard.press("Escape");
   }
 });
+
+test("visitors get the album's order, and only the chapters of their photos @desktop", async ({ page, newAlbum, alice, publish }) => {
+  const album = await newAlbum({ photos: [..."abc"].map((name, index) => ({ name: `${name}.jpg`, taken: `2024-0${index + 1}-10T10:00:00` })) });
+  await album.run(alice, "chapter", "Private", "a.jpg");
+  await album.run(alice, "chapter", MARKUP, "b.jpg", "c.jpg", "--text", "By the sea");
+  const link = await publish(album, ["--taken", "2024-02.."]);
+  const names = () => expect.poll(() => page.locator(".tile").evaluateAll((tiles) => tiles.map((it) => it.ariaLabel[0]).join("")));
+
+  await page.goto(link.url);
+  await expect(page.locator(".chapter-heading")).toHaveText([`${MARKUP}By the sea`]);
+  await names().toBe("bc");
+
+  await album.run(alice, "arrange", "c.jpg", "--first");
+  await album.run(alice, "published", "--update");
+  await page.reload();
+  await names().toBe("cb");
+});

@@ -11,8 +11,8 @@ macro_rules! stories {
 }
 
 /// The name of each story, and its text.
-const STORIES: [(&str, &str); 11] = stories! {
-    "add-wins" "two-cameras" "filter" "edits-merge" "ratings" "partition" "crash" "lost-message" "lost-central" "removed-member" "strategies"
+const STORIES: [(&str, &str); 12] = stories! {
+    "add-wins" "two-cameras" "filter" "edits-merge" "arrange" "ratings" "partition" "crash" "lost-message" "lost-central" "removed-member" "strategies"
 };
 
 pub(crate) fn names() -> [&'static str; STORIES.len()] {

@@ -94,7 +94,7 @@ impl SelectFlags {
     }
 
     fn unpaged(&self) -> Self {
-        Self { sort: None, reverse: false, limit: None, offset: 0, ..self.clone() }
+        Self { sort: None, reverse: false, limit: None, offset: 0, ignores_arrangement: true, ..self.clone() }
     }
 
     /// Reads no entry beyond the page.

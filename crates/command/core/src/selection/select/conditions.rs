@@ -118,7 +118,11 @@ impl SelectFlags {
     ) -> Result<Vec<ImageView>> {
         // Reading the trash takes a pass over the history. Only these flags look at the stacks or the words of removed files.
         let mut trash = Vec::new();
-        if self.matching.is_some() || self.rating.is_some() || !self.people.is_empty() {
+        if self.matching.is_some()
+            || self.rating.is_some()
+            || self.chapter.is_some()
+            || !self.people.is_empty()
+        {
             trash.extend(views.iter().filter(|view| !album.has_file(&view.image.hash)).cloned());
         }
         if !trash.is_empty() {
@@ -245,6 +249,18 @@ impl SelectFlags {
             let files = place.files.as_ref().ok_or_else(not_looked_up)?;
             conditions.require(move |it| files.contains(&it.file()));
         }
+        if let Some(choice) = &self.chapter {
+            let wanted = choice.find(album)?.map(|chapter| chapter.title);
+            let stacks = node::stacks::current_with(node, album, trash);
+            conditions.require(move |it| {
+                let file = it.file();
+                match (album.chapter_of(&stacks.top_above(&file).unwrap_or(file)), &wanted) {
+                    (Some(title), Some(wanted)) => crdt::order::is_same_title(title, wanted),
+                    (title, wanted) => title.is_none() && wanted.is_none(),
+                }
+            });
+        }
+
         for name in &self.people {
             let person = person_named(album, name)?;
             conditions.require_one_of(in_both_pools(&|pool| pool.people().files_with(person)));

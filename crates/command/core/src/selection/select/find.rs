@@ -3,7 +3,10 @@
 //!
 //! An `ImageView` is one entry of the album: an image, with its id and who added it.
 
+use crate::selection::image_choice::ImageChoice;
+use node::timeline::AlbumOrder;
 use std::cmp::Reverse;
+use std::sync::Arc;
 
 use crdt::{EntryRef, ImageView};
 use terminal::order::ByName;
@@ -32,7 +35,30 @@ impl SelectFlags {
     /// Finds the images of an album that these flags select.
     /// Errors: `usage` for a pattern that cannot be read; `not_found` for a member whom the album has never had.
     pub fn find(&self, node: &Snapshot, album: &Album) -> Result<SelectedImages> {
-        self.arrange_entries(node, album, self.accepted_in(node, album)?)
+        if !self.typed_names.is_empty() {
+            let which = ImageChoice {
+                names: self.typed_names.clone(),
+                select: Self { typed_names: Vec::new(), ..self.clone() },
+            };
+            let views = which.in_typed_order(album, which.find(node, album)?);
+            return Ok(SelectedImages { total: views.len() as u64, offset: 0, views });
+        }
+
+        let mut entries = self.accepted_in(node, album)?;
+        if let Some(order) = self.album_order(node, album) {
+            entries.sort_by_cached_key(|entry| order.place_of(entry.file()));
+            return Self { sort: None, ..self.clone() }.arrange_entries(node, album, entries);
+        }
+        self.arrange_entries(node, album, entries)
+    }
+
+    /// The album's own order, if these flags list the images in it.
+    pub fn album_order(&self, node: &Snapshot, album: &Album) -> Option<Arc<AlbumOrder>> {
+        match self.sort {
+            Some(Sort::Album) => Some(AlbumOrder::of(node, album)),
+            None if !self.ignores_arrangement => AlbumOrder::if_arranged(node, album),
+            _ => None,
+        }
     }
 
     /// As `find`, among these files, and in their order unless `--sort` asks for another.
@@ -52,6 +78,10 @@ impl SelectFlags {
         images: impl IntoIterator<Item = ImageView>,
     ) -> Result<SelectedImages> {
         let views = self.accepted_views(node, album, images.into_iter().collect())?;
+        if self.sort.is_none() && self.album_order(node, album).is_some() {
+            return Ok(Self { sort: Some(Sort::Album), ..self.clone() }
+                .arrange_views(node, album, views, positions_by_age));
+        }
         Ok(self.arrange_views(node, album, views, positions_by_age))
     }
 
@@ -116,7 +146,7 @@ impl SelectFlags {
             }
             return by_age;
         };
-        let mut member_names = BTreeMap::new();
+        let (mut member_names, mut orders) = (BTreeMap::new(), BTreeMap::new());
         let mut keyed: Vec<(Option<SortKey<'_>>, usize)> = Vec::with_capacity(by_age.len());
         for (age, position) in by_age.iter().enumerate() {
             let view = &views[*position];
@@ -130,6 +160,11 @@ impl SelectFlags {
                     // In millionths of a star, since floating-point numbers have no total order.
                     let mean = (ratings.stars * 1_000_000).checked_div(ratings.count);
                     mean.map(|mean| SortKey::Falling(Reverse((mean, ratings.count))))
+                }
+                Sort::Album => {
+                    let album = album_of(*position);
+                    let order = orders.entry(album.id()).or_insert_with(|| AlbumOrder::of(node, album));
+                    Some(SortKey::Place(album.name(), order.place_of(view.image.hash)))
                 }
                 Sort::Member => {
                     let name = member_names
@@ -152,7 +187,7 @@ impl SelectFlags {
         let (keys, ages): (Vec<_>, Vec<usize>) = keyed.into_iter().unzip();
 
         // The images of one import have the same time, but were still added one after the other.
-        if sort != Sort::Date {
+        if !matches!(sort, Sort::Date | Sort::Album) {
             self.report_tie(&keys);
         }
         ages.into_iter().map(|age| by_age[age]).collect()
@@ -179,4 +214,6 @@ enum SortKey<'a> {
     Name(ByName<'a>),
     Date(&'a str),
     Member(String),
+    /// The name of an album, and a place in its order.
+    Place(&'a str, usize),
 }

@@ -5,6 +5,7 @@
 //! A version is an image that filters made of another one. Its recipe names these filters, as in `grayscale+blur:2`.
 
 mod across;
+mod chapter_flag;
 mod conditions;
 mod find;
 mod page;
@@ -18,6 +19,7 @@ use crdt::FactId;
 use node::images::pattern::Pattern;
 use node::photos::stars::MergedRatings;
 
+pub use self::chapter_flag::{ChapterChoice, chapter_titled, checked_title, refuse_further_chapters};
 pub(crate) use self::conditions::name_matches;
 pub use self::conditions::users_named;
 pub use self::find::SelectedImages;
@@ -33,7 +35,7 @@ use crate::selection::typed_dates::{TakenChoice, parse_taken};
 /// With one of these flags, a command needs no names of images.
 pub const SELECTING_FLAGS: &[&str] = &[
     "all", "match", "by", "name", "tag", "person", "place", "taken", "since", "rating", "min-rating",
-    "filter", "copies", "limit",
+    "filter", "copies", "limit", "chapter",
 ];
 
 /// Whether a typed word is one of the [`SELECTING_FLAGS`], with or without its value.
@@ -47,7 +49,7 @@ pub fn is_selecting_flag(word: &str) -> bool {
 #[command(next_help_heading = "Which images")]
 #[serde(default)]
 pub struct SelectFlags {
-    /// Sort the images (default: oldest first; in a search, best match first)
+    /// Sort the images (default: the album's order if it is arranged, or else oldest first; in a search, best match first)
     #[arg(long, value_name = "BY")]
     pub sort: Option<Sort>,
     /// Reverse the order
@@ -85,6 +87,10 @@ pub struct SelectFlags {
     #[arg(long, value_name = "PLACE", value_parser = parse_place)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub place: Option<PlaceChoice>,
+    /// Only images in this chapter; none: those in no chapter
+    #[arg(long, value_name = "TITLE", value_parser = ChapterChoice::parse)]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub chapter: Option<ChapterChoice>,
     /// Only versions made with this filter; any: all versions; none: only originals
     #[arg(long, value_name = "FILTER", value_parser = parse_version_filter)]
     pub filter: Option<FilterChoice>,
@@ -124,6 +130,14 @@ pub struct SelectFlags {
     #[arg(conflicts_with = "min_rating")]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub rating: Option<RatingChoice>,
+    /// For a command that passes only its flags on: the names and patterns that were typed. [`SelectFlags::find`] keeps their order.
+    #[arg(skip)]
+    #[serde(skip_serializing_if = "Vec::is_empty")]
+    pub typed_names: Vec<String>,
+    /// Whether the oldest image comes first without `--sort`, even in an arranged album. It is set only within the node.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub ignores_arrangement: bool,
     /// The stars that count in place of an album's own. It is set only within the node.
     #[arg(skip)]
     #[serde(skip)]
@@ -150,6 +164,8 @@ pub enum Sort {
     Size,
     /// When the photo was taken, the oldest first
     Taken,
+    /// By chapters, and as the photos were arranged
+    Album,
 }
 
 /// Which versions `--filter` selects.
@@ -209,6 +225,7 @@ impl SelectFlags {
                 stacks: self.stacks,
                 twins: self.twins,
                 is_page: self.is_page,
+                ignores_arrangement: self.ignores_arrangement,
                 ..Self::default()
             }
     }

@@ -118,7 +118,12 @@ pub fn placed_entries(node: &Snapshot, album: &Album, mut views: Vec<ImageView>)
     let places: Vec<_> =
         views.iter().map(|view| stacks.place_in(album, &view.image.hash).map(Box::new)).collect();
     let mut entries = node.image_entries(album, views);
-    entries.iter_mut().zip(places).for_each(|(entry, place)| entry.stack = place);
+    for (entry, place) in entries.iter_mut().zip(places) {
+        entry.stack = place;
+        if let Some(top) = stacks.top_above(&entry.hash.0) {
+            entry.chapter = album.chapter_of(&top).map(str::to_owned);
+        }
+    }
     entries
 }
 

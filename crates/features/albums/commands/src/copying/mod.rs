@@ -108,6 +108,9 @@ pub struct CopiedImages {
     /// The names of the copies that have lost their location. They are other files than those in `album`.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub stripped: Vec<String>,
+    /// Whether `to` was empty and has the same members, so that a chapter would have done.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub could_be_chapter: bool,
 }
 
 /// What is to be copied, and where.
@@ -241,6 +244,13 @@ impl Plan {
         let are_own_private = self.comments.is_none() && terms.comments == WhoseComments::None;
 
         CopiedImages {
+            could_be_chapter: !self.is_move
+                && to.image_count() == 0
+                && from
+                    .roles()
+                    .into_iter()
+                    .map(|(user, _)| user)
+                    .eq(to.roles().into_iter().map(|(user, _)| user)),
             stars_left,
             comments_left: count_if(others_comments, terms.comments != WhoseComments::All),
             comments_quoted: count_if(others_comments, terms.comments == WhoseComments::All),
@@ -521,7 +531,13 @@ impl Show for CopiedImages {
         let notes = names_note(&format!("in {to} already"), &already, 5);
         let other_album = format!("--album {}", quote_if_needed(&self.to));
         let undo = if self.moved || self.id.is_some() { ", \0/undo" } else { "" };
-        let next = format!("\0/getImages {other_album}{undo}");
+        let mut next = format!("\0/getImages {other_album}{undo}");
+        if self.could_be_chapter && !self.copied.is_empty() {
+            next += &format!(
+                "; both albums have the same members, so \0/chapter {} NAME would do without copies",
+                as_argument(&self.to)
+            );
+        }
         let notes = notes + &left_note(&self.left) + &audience_line(&self.seen_by) + &self.words_notes();
         Page { out, notes, next: Some(next) }
     }

@@ -58,9 +58,9 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
 ///
 /// --web writes a web page that any browser can open, from a USB drive or a web server. The page has smaller copies of the
 /// pictures with their captions, and videos if ffmpeg is installed. Its files contain no location data. Export to the same
-/// folder again to update the page.
+/// folder again to update the page. Printed from a browser, it is a book.
 ///
-/// To export only some images, use the selection flags, which get-images --help also describes. A selected photo is
+/// To export only some images, name them or use the selection flags, which get-images --help also describes. A selected photo is
 /// exported together with its RAW file, its Live Photo video and its versions.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
@@ -71,19 +71,23 @@ use commands_core::selection::select::{SelectFlags, StackFlags};
   calotype export ~/prints --shown --tag print
   calotype export ~/to-send --size 2048
   calotype export ~/paper --tag best --sort taken --size 3000 --credit --as 'weekend-##'
+  calotype export ~/book --chapter Mallorca --as 'page-##'
   calotype export ~/library --sidecars --by-date
   calotype export ~/Pictures/trip --follow --by-date
   calotype export --web /media/usb/trip --taken 2024
   /export ~/trip-backup")]
 pub struct Arguments {
     /// Folder to export to
-    #[arg(required_unless_present_any = ["zip", "web"], conflicts_with = "zip")]
+    #[arg(required_unless_present_any = ["zip", "web"])]
     pub dir: Option<OsString>,
+    /// Only these images, in this order
+    #[arg(value_name = "NAME", conflicts_with_all = ["follow", "all_albums"])]
+    pub names: Vec<String>,
     /// Write a new ZIP archive instead
     #[arg(long, value_name = "FILE")]
     pub zip: Option<OsString>,
     /// Write a web page into this folder instead
-    #[arg(long, value_name = "DIR", conflicts_with_all = ["dir", "zip", "sidecars", "lightroom", "by_date"])]
+    #[arg(long, value_name = "DIR", conflicts_with_all = ["zip", "sidecars", "lightroom", "by_date"])]
     pub web: Option<OsString>,
     /// Keep the folder up to date until you stop the command
     #[arg(long, conflicts_with_all = ["zip", "web"])]
@@ -167,9 +171,17 @@ pub struct ExportLayout {
 }
 
 impl Typed for Arguments {
-    arguments_are!([One(Target)]);
+    arguments_are!([One(Target), Any(Image)]);
 
-    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        // With `--zip` and `--web`, the first word is a name too.
+        let first_name = self.dir.take_if(|_| self.zip.is_some() || self.web.is_some());
+        self.select.typed_names = first_name
+            .iter()
+            .map(|name| name.to_string_lossy().into_owned())
+            .chain(self.names.drain(..))
+            .collect();
+
         if let Some(dir) = &self.web {
             // A page shows a stack as one image, whoever reads the report.
             let select = SelectFlags { stacks: self.stacks.or(true), ..self.select };

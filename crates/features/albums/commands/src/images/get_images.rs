@@ -7,14 +7,14 @@ use commands_core::common::recoverable::Recoverable;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{ALL_ALBUMS, AllAlbumsFlag, Meant, Shelf, Shelved};
 use commands_core::selection::entries::{
-    ListPart, day_text, heads, hold_note, rating_text, remarks, remarks_with,
+    ListPart, day_text, heads, hold_note, rating_text, remarks, remarks_with, word_lines,
 };
 use commands_core::selection::select::{SelectFlags, SelectedImages, Sort, StackFlags, stack_remark};
 use node::photos::{PhotoCount, Photos};
 
 /// List the images with their date and average rating
 ///
-/// The oldest images come first. Images that have the same name are shown as NAME~1a2b3c. You can type that, or
+/// The oldest images come first, unless the album has chapters or was arranged. Images that have the same name are shown as NAME~1a2b3c. You can type that, or
 /// NAME~MEMBER for the one that this member added.
 ///
 /// The prompt shows one page at a time, and /more shows the next page. In a terminal, a photo shares one line with its RAW
@@ -76,13 +76,19 @@ pub struct Images<Entry = ImageEntry> {
     /// The originals that no member has, but a backup, an export or another computer's vault.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub recoverable: Vec<Recoverable>,
+    /// For a list in the album's own order: how many of `images` each chapter has, one after the other.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub chapters: Vec<crdt::order::Section>,
 }
 
 impl Images {
     pub fn of(node: &Snapshot, album: &Album, mut selected: SelectedImages, select: &SelectFlags) -> Self {
         let hidden = select.hidden_twins(album);
-
+        let order = select.album_order(node, album).filter(|order| !order.chapters().is_empty());
         Images {
+            chapters: order
+                .map(|order| order.sections(selected.views.iter().map(|view| view.image.hash)))
+                .unwrap_or_default(),
             album: album.name().to_owned(),
             images: selected.take_entries(node, album),
             total: selected.total,
@@ -99,6 +105,7 @@ impl Images {
     pub fn across(shelf: &Shelf<'_>, (page, total): (Vec<Shelved>, u64), select: &SelectFlags) -> Self {
         Images {
             album: shelf.name(),
+            chapters: Vec::new(),
             images: shelf.entries(page),
             total,
             offset: select.offset as u64,
@@ -112,9 +119,10 @@ impl Images {
 
     /// The same list, with other entries.
     pub fn map<Entry>(self, make_entry: impl FnMut(ImageEntry) -> Entry) -> Images<Entry> {
-        let Images { album, images, total, offset, in_album, stacked, sort, held, recoverable } = self;
+        let Images { album, images, total, offset, in_album, stacked, sort, held, recoverable, chapters } =
+            self;
         let images = images.into_iter().map(make_entry).collect();
-        Images { album, images, total, offset, in_album, stacked, sort, held, recoverable }
+        Images { album, images, total, offset, in_album, stacked, sort, held, recoverable, chapters }
     }
 }
 
@@ -195,12 +203,29 @@ impl Show for Images {
         let images = self.images.iter().map(|image| (image, None));
         let remarks_of =
             |image: &ImageEntry| remarks_with(image, || Recoverable::remark(recoverable, &image.hash));
-        Page {
-            out: table_with_remarks(None, images, &remarks_of, is_stacked, self.sort, paint, columns),
-            notes: note + &hold_note(self.held) + &Recoverable::notes(recoverable),
-            next,
+        let mut out = table_with_remarks(None, images, &remarks_of, is_stacked, self.sort, paint, columns);
+        // Scripts that read the lines through a pipe take each for an image.
+        if let Some(columns) = columns.filter(|_| !self.chapters.is_empty()) {
+            out = with_headings(&out, &self.chapters, paint, columns);
         }
+        Page { out, notes: note + &hold_note(self.held) + &Recoverable::notes(recoverable), next }
     }
+}
+
+/// Puts the titles and texts of chapters between the lines of a table, which has a head and then a line for each image.
+fn with_headings(table: &str, chapters: &[crdt::order::Section], paint: Paint, columns: usize) -> String {
+    let mut lines = table.split_inclusive('\n');
+    let mut out = lines.next().unwrap_or_default().to_owned();
+
+    for chapter in chapters {
+        out += &paint.bold(&shorten(chapter.title.as_deref().unwrap_or("In no chapter"), columns));
+        out.push('\n');
+        for line in chapter.text.iter().flat_map(|text| word_lines(text)) {
+            out += &format!("{}\n", paint.dim(&line));
+        }
+        out.extend(lines.by_ref().take(chapter.count as usize));
+    }
+    out
 }
 
 /// A table of images with their ratings, and perhaps a further column before the remarks. `is_stacked`: what lies beneath a top has

@@ -17,8 +17,8 @@ use commands_core::selection::select::{NoStacksFlag, SelectFlags};
 /// An image keeps its file extension, author, ratings, caption, tags and comments. Members with an older version of
 /// calotype still see the old name.
 ///
-/// If you rename several photos, they are numbered in the order of their dates: the name rome gives rome-1.jpg, rome-2.jpg
-/// and so on. To choose where the number goes, put # there, as in 2024-###. A photo is renamed together with its RAW file
+/// If you rename several photos, they are numbered as you type their names, or in the album's order if it is arranged, or
+/// else by their dates. The name rome gives rome-1.jpg, rome-2.jpg and so on. To choose where the number goes, put # there, as in 2024-###. A photo is renamed together with its RAW file
 /// or Live Photo video, and they get the same number.
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype rename-image [OPTIONS] <NAME>... <NEW>")]
@@ -94,7 +94,9 @@ impl Command for RenameImage {
                 view.image.version.is_none() || !is_with_photo
             });
 
-            if which.select.sort.is_none() {
+            if which.has_typed_order() && !is_sorted_by_shell(&which.names) {
+                views = which.in_typed_order(album, views);
+            } else if which.select.sort.is_none() && which.select.album_order(node, album).is_none() {
                 // Scans have no date, and the shell's `*` hands them over letter by letter.
                 views.sort_by(|one, other| match (&one.image.taken, &other.image.taken) {
                     (None, None) => terminal::order::compare_names(&one.name, &other.name),
@@ -137,6 +139,12 @@ impl Command for RenameImage {
         })
         .await
     }
+}
+
+/// Whether names come as a shell hands `*` over: letter by letter, with `scan 10` before `scan 2`. Nobody types them so.
+fn is_sorted_by_shell(names: &[String]) -> bool {
+    let are_by_letters = names.is_sorted() || names.is_sorted_by_key(|name| name.to_lowercase());
+    are_by_letters && !names.is_sorted_by(|one, other| terminal::order::compare_names(one, other).is_le())
 }
 
 /// Whether the images were chosen one by one, by their names or in the gallery.

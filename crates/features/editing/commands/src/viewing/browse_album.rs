@@ -133,9 +133,10 @@ impl ContactSheet {
         // The node keeps the timeline, so a page of the whole album takes no view of the other images.
         let is_timeline =
             names.is_empty() && *select == whole_album && hits.is_none() && self.stack_of.is_none();
+        let order = timeline::AlbumOrder::if_arranged(node, album);
         let (total, offset, views) = if is_timeline {
             let timeline = timeline::current(node, album);
-            let tops = timeline.tops();
+            let tops = order.as_ref().map_or(timeline.tops(), |order| order.photos());
             let page = self.page_range(tops.len(), &|position| &tops[position].file);
             let first_entries = tops[page.clone()]
                 .iter()
@@ -150,13 +151,23 @@ impl ContactSheet {
             (views.len(), page.start, views[page].to_vec())
         };
 
+        // The sheet has no headings, so the line beneath it tells of a photo's chapter.
+        let mut images = placed_entries(node, album, views);
+        for title in images.iter_mut().filter_map(|image| image.chapter.as_mut()) {
+            let chapter =
+                order.iter().flat_map(|order| order.chapters()).find(|chapter| chapter.title == *title);
+            if let Some(text) = chapter.and_then(|chapter| chapter.text.as_deref()) {
+                *title = format!("{title}: {}", text.replace('\n', " "));
+            }
+        }
+
         Ok(SheetPage {
             album: album.name().to_owned(),
             album_id: album.id().into(),
             user: node.user().map(|user| node.name_of(&user)),
             total,
             offset,
-            images: placed_entries(node, album, views),
+            images,
         })
     }
 
@@ -196,9 +207,10 @@ impl ContactSheet {
             return Ok(select.find_ranked(node, album, hits)?.views);
         }
 
-        // Without `--sort` the order is that of the timeline: the last taken first.
+        // Without `--sort` the order is that of the gallery: the album's own, or else the last taken first.
         let select = match select.sort {
             Some(_) => select.clone(),
+            None if select.album_order(node, album).is_some() => select.clone(),
             None => SelectFlags { sort: Some(Sort::Taken), reverse: !select.reverse, ..select.clone() },
         };
         if names.is_empty() {

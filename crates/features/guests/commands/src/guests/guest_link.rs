@@ -26,7 +26,7 @@ const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 
 /// Create a link at which guests can view the album in a browser
 ///
-/// Guests install nothing and need no account. They see the photos with their names, dates, captions and average
+/// Guests install nothing and need no account. They see the photos with their names, dates, captions, chapters and average
 /// ratings. They do not see tags, locations, members or the members' comments.
 ///
 /// The link works while calotype is running on this computer. It works in the local network, or from anywhere if you have

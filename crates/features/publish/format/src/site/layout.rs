@@ -1,5 +1,6 @@
 //! Cuts the list of a site's items into parts. Parts begin where they began before, so that one new photo rewrites one of them.
 
+use crdt::order::Section;
 use std::collections::{BTreeMap, BTreeSet};
 
 use super::{Contents, Digest, Ledger, Made, Source, Wish, digest, to_json};
@@ -13,6 +14,8 @@ const SERIALS_MAX: usize = 16;
 
 pub(super) struct Layout<'a> {
     pub parts: Vec<NewPart>,
+    /// Only those of which visitors get a photo.
+    pub chapters: Vec<Section>,
     /// As in the ledger.
     pub items: BTreeMap<String, (u64, Digest)>,
     /// Those of the ledger that are still needed.
@@ -36,12 +39,27 @@ struct Line<'a> {
 
 impl<'a> Layout<'a> {
     pub(crate) fn of(contents: &'a Contents, ledger: &Ledger) -> Self {
-        let mut layout =
-            Layout { parts: Vec::new(), items: BTreeMap::new(), sources: BTreeSet::new(), digest: 0 };
+        let mut layout = Layout {
+            parts: Vec::new(),
+            chapters: Vec::new(),
+            items: BTreeMap::new(),
+            sources: BTreeSet::new(),
+            digest: 0,
+        };
         let firsts: BTreeSet<&str> = ledger.parts.iter().skip(1).map(|part| &*part.first_id).collect();
         let mut run = Vec::new();
+        let mut chapters = contents.chapters.clone();
+        let mut numbers = contents
+            .chapters
+            .iter()
+            .enumerate()
+            .flat_map(|(number, chapter)| std::iter::repeat_n(number, chapter.count as usize));
         for wish in &contents.wishes {
-            let Some(line) = layout.line(wish, ledger) else { continue };
+            let number = numbers.next();
+            let Some(line) = layout.line(wish, ledger) else {
+                number.into_iter().for_each(|number| chapters[number].count -= 1);
+                continue;
+            };
             if firsts.contains(line.id) {
                 layout.add_parts(&std::mem::take(&mut run));
             }
@@ -49,7 +67,8 @@ impl<'a> Layout<'a> {
         }
         layout.add_parts(&run);
         let parts: Vec<Digest> = layout.parts.iter().map(|part| part.digest).collect();
-        Layout { digest: digest(&to_json(&(&contents.heading, parts))), ..layout }
+        chapters.retain(|chapter| chapter.count > 0);
+        Layout { digest: digest(&to_json(&(&contents.heading, parts, &chapters))), chapters, ..layout }
     }
 
     /// `None` if there is nothing to show of it yet.

@@ -38,8 +38,10 @@ const NO_ROOT: Digest = 0;
 pub struct Contents {
     /// What the root says of the album.
     pub heading: Heading,
-    /// The newest first.
+    /// The newest first, or in the album's own order.
     pub wishes: Vec<Wish>,
+    /// For that order: how many of the wishes each chapter has. Empty otherwise.
+    pub chapters: Vec<crdt::order::Section>,
 }
 
 /// A photo or film that a site is to show.
@@ -284,7 +286,8 @@ impl<S: Space> Site<S> {
     async fn write(&mut self, heading: &Heading, layout: Layout<'_>) -> Result<()> {
         let mut before: BTreeMap<_, _> = self.ledger.parts.drain(..).map(|it| (it.digest, it.file)).collect();
         self.ledger.serial += 1;
-        let mut root = Root { heading, serial: self.ledger.serial, parts: Vec::new() };
+        let mut root =
+            Root { heading, serial: self.ledger.serial, parts: Vec::new(), chapters: layout.chapters };
         for part in layout.parts {
             let file = match before.remove(&part.digest) {
                 Some(file) => file,

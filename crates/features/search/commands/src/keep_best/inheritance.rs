@@ -22,6 +22,8 @@ pub enum Gain {
     Tags,
     People,
     Comments,
+    /// The chapter of a copy, and its place there.
+    Position,
     /// It stands for the album now.
     Cover,
 }
@@ -36,6 +38,7 @@ impl Gain {
             Self::Tags => "tags",
             Self::People => "people",
             Self::Comments => "comments",
+            Self::Position => "a place in the album's order",
             Self::Cover => "the place of the cover",
         }
     }
@@ -64,10 +67,11 @@ impl Inheritance<'_> {
         let notes = [
             (Gain::Caption, Vec::from_iter(self.caption())),
             (Gain::Date, Vec::from_iter(self.date())),
-            (Gain::Place, Vec::from_iter(self.place())),
+            (Gain::Place, Vec::from_iter(self.lacking(Field::Place))),
             (Gain::Tags, self.tags()),
             (Gain::People, self.people()),
             (Gain::Comments, self.comments()),
+            (Gain::Position, Vec::from_iter(self.lacking(Field::Position))),
             (Gain::Cover, Vec::from_iter(self.cover())),
         ];
         for (gain, notes) in notes.into_iter().filter(|(_, notes)| !notes.is_empty()) {
@@ -111,10 +115,11 @@ impl Inheritance<'_> {
         (Some(date) != present).then(|| self.note(Field::Taken, date.to_owned()))
     }
 
-    fn place(&self) -> Option<Note> {
-        let noted = |file: &BlobHash| self.album.noted(file, Field::Place);
-        let place = self.other_files().find_map(noted).filter(|_| noted(&self.file()).is_none())?;
-        Some(self.note(Field::Place, place.to_owned()))
+    /// The first value that another copy has in a field, unless this one has its own.
+    fn lacking(&self, field: Field) -> Option<Note> {
+        let noted = |file: &BlobHash| self.album.noted(file, field);
+        let value = self.other_files().find_map(noted).filter(|_| noted(&self.file()).is_none())?;
+        Some(self.note(field, value.to_owned()))
     }
 
     /// A box comes along if the copy has the heir's shape, and nobody else has that face there.

@@ -25,6 +25,8 @@ pub enum Field {
     Stars,
     /// Somebody who is in it.
     Person,
+    /// The title of its chapter.
+    Chapter,
 }
 
 /// How well a typed word fits one of a text.
@@ -39,7 +41,7 @@ pub(super) enum Fit {
 }
 
 impl Field {
-    pub(super) const ALL: [Self; 11] = [
+    pub(super) const ALL: [Self; 12] = [
         Self::Name,
         Self::Caption,
         Self::Tag,
@@ -51,6 +53,7 @@ impl Field {
         Self::Kind,
         Self::Stars,
         Self::Person,
+        Self::Chapter,
     ];
 
     /// What replies call it.
@@ -67,6 +70,7 @@ impl Field {
             Self::Kind => "kind",
             Self::Stars => "stars",
             Self::Person => "person",
+            Self::Chapter => "chapter",
         }
     }
 
@@ -75,7 +79,7 @@ impl Field {
     pub(super) fn points(self, fit: Fit) -> u16 {
         let points = match self {
             Self::Tag | Self::Person => 6,
-            Self::Caption | Self::Place | Self::Date | Self::Kind | Self::Stars => 5,
+            Self::Caption | Self::Chapter | Self::Place | Self::Date | Self::Kind | Self::Stars => 5,
             Self::Name => 4,
             Self::Member => 3,
             Self::Comment | Self::Camera => 2,

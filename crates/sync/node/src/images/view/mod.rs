@@ -87,6 +87,9 @@ pub struct ImageEntry {
     /// By how many degrees it is shown turned, clockwise. `width` and `height` are those of the file.
     #[serde(default, skip_serializing_if = "is_zero")]
     pub turn: u16,
+    /// The title of its photo's chapter.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub chapter: Option<String>,
     /// Lists have this key and the next only where there is something; see [`describe`].
     #[serde(default, skip_serializing_if = "Option::is_none", deserialize_with = "words::present")]
     pub caption: Option<Option<String>>,
@@ -232,6 +235,7 @@ impl Snapshot {
             preview_only: !local && holdings.leaves_out_any && self.engine.is_left_out(&image.hash),
             state: state.into(),
             turn: album.turn(&image.hash),
+            chapter: album.chapter_of(&image.hash).map(str::to_owned),
             caption: album.caption(&image.hash).map(|caption| Some(caption.to_owned())),
             people: Vec::new(),
             tags: Some(tags).filter(|tags| !tags.is_empty()),

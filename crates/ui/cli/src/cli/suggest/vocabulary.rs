@@ -36,6 +36,8 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     ("rotate", &["turn"]),
     ("rate rating star stars like favorite favourite fav heart", &["rate-image NAME 5"]),
     ("unrate unstar unlike", &["rate-image NAME none"]),
+    ("section sections heading", &["chapter"]),
+    ("reorder", &["arrange"]),
     ("label keyword keywords", &["tag", "tags"]),
     ("title description describe", &["caption", "describe-album"]),
     ("undelete unremove", &["restore"]),

@@ -30,7 +30,14 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         names: Default::default(),
     };
     let months = vec![MonthCount { month: "2024-07".into(), count: 3 }];
-    let counts = MonthCounts { total: 3, months, mark: "12".into(), new_count: 1, on_this_day: 0 };
+    let counts = MonthCounts {
+        total: 3,
+        months,
+        chapters: Vec::new(),
+        mark: "12".into(),
+        new_count: 1,
+        on_this_day: 0,
+    };
     let tile = Tile {
         hash: HASH.parse().unwrap(),
         name: evil(),

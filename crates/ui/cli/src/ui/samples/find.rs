@@ -25,6 +25,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         let total = images.len() as u64;
         FoundImages {
             list: Images {
+                chapters: Vec::new(),
                 album: album(),
                 images,
                 total,

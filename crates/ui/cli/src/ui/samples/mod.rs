@@ -10,6 +10,7 @@ use self::types::*;
 mod albums;
 mod backup;
 mod browse;
+mod chapters;
 mod codes;
 mod devices;
 mod failures;
@@ -70,6 +71,7 @@ fn shares() -> Vec<Share> {
 pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
     ImageEntry {
         removed_source: None,
+        chapter: None,
         albums: Vec::new(),
         name: name.into(),
         hash: hash.parse().unwrap(),
@@ -297,6 +299,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     };
     let list = |images, offset, total, in_album| {
         Reply::new(Images {
+            chapters: Vec::new(),
             album: album(),
             images,
             total,
@@ -745,6 +748,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     all.extend(health::replies());
     all.extend(vaults::replies());
     all.extend(notes::replies());
+    all.extend(chapters::replies());
     all.extend(purge::replies());
     all.extend(sharing::replies());
     all.extend(codes::replies());

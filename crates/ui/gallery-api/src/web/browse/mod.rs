@@ -6,8 +6,11 @@
 mod home;
 mod tiles;
 
+use crdt::order::Section;
+use node::timeline::AlbumOrder;
 use std::borrow::Cow;
 use std::collections::HashSet;
+use std::sync::Arc;
 
 use crdt::DatedFile;
 use crdt::note::is_same_tag;
@@ -45,12 +48,41 @@ pub struct TimelineView {
     pub seen: Option<String>,
     /// The day where the page is, as `2026-12-27`; without it, the day here.
     pub today: Option<String>,
+    /// Without it, an album that is arranged has its own order, and any other list is by date.
+    pub order: Option<ViewOrder>,
+}
+
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize)]
+#[serde(rename_all = "lowercase")]
+pub enum ViewOrder {
+    Date,
+    Album,
 }
 
 impl TimelineView {
     /// This view, limited to what a link grants.
     pub fn for_guest(self, grant: Grant) -> Self {
         TimelineView { guest: Some(grant), ..self }
+    }
+
+    /// The album's own order, if the page is to show that.
+    fn album_order(&self, shelf: &Shelf<'_>) -> Option<Arc<AlbumOrder>> {
+        let album = shelf.single()?;
+        match self.order {
+            Some(ViewOrder::Date) => None,
+            Some(ViewOrder::Album) => Some(AlbumOrder::of(shelf.node, album)),
+            None => AlbumOrder::if_arranged(shelf.node, album),
+        }
+    }
+
+    /// Those of the album's photos that are among `tops`, in its own order.
+    fn arranged<'a>(order: &'a AlbumOrder, tops: &[DatedFile]) -> Cow<'a, [DatedFile]> {
+        if tops.len() == order.photos().len() {
+            return Cow::Borrowed(order.photos());
+        }
+        let mut tops = tops.to_vec();
+        tops.sort_by_cached_key(|top| order.place_of(top.file));
+        Cow::Owned(tops)
     }
 
     /// The tops that are meant, in the timeline's order.
@@ -240,6 +272,8 @@ pub struct MonthCounts {
     pub total: u64,
     /// The newest first.
     pub months: Vec<MonthCount>,
+    /// Empty unless the tiles are in the album's own order. It has only the chapters of these tiles.
+    pub chapters: Vec<Section>,
     /// Stands for the album as it is now on this machine.
     pub mark: String,
     /// How many tiles of the whole timeline are new since `seen`.
@@ -273,8 +307,13 @@ impl Command for Months {
         let count = move |shelf: &Shelf<'_>| {
             let (tops, is_of_this_day) = (view.select(shelf)?, earlier_years(view.today()?));
             let is_remembered = |top: &&DatedFile| is_of_this_day(top) && !view.withholds(shelf, &top.file);
+            let chapters = view.album_order(shelf).map(|order| match tops.len() == order.photos().len() {
+                true => order.sections_of(0..tops.len()),
+                false => order.sections(TimelineView::arranged(&order, &tops).iter().map(|top| top.file)),
+            });
             Ok(MonthCounts {
                 total: tops.len() as u64,
+                chapters: chapters.unwrap_or_default(),
                 months: count_by_month(&tops),
                 mark: mark_of(shelf),
                 new_count: view.new_files(shelf).len() as u64,
@@ -301,7 +340,7 @@ fn day_text(day: u32) -> Option<String> {
 
 impl Show for MonthCounts {
     fn keys_for_browser(&self) -> Option<GivenKeys> {
-        Some(GivenKeys::of_reply("total months mark new_count on_this_day"))
+        Some(GivenKeys::of_reply("total months chapters mark new_count on_this_day"))
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {

@@ -163,7 +163,12 @@ impl Command for Tiles {
 
 impl Tiles {
     fn read(&self, shelf: &Shelf<'_>) -> Result<TilePage> {
-        let tops = self.view.select(shelf)?;
+        let order = self.view.album_order(shelf).filter(|_| !matches!(self.from, TilesFrom::Files(_)));
+        let by_date = self.view.select(shelf)?;
+        let tops = match &order {
+            Some(order) => TimelineView::arranged(order, &by_date),
+            None => by_date,
+        };
         let offset = match &self.from {
             TilesFrom::Offset(offset) => *offset,
             TilesFrom::Files(hashes) => {

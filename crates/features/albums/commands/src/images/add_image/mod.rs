@@ -9,6 +9,7 @@
 
 mod admitting;
 pub mod again;
+mod chapters;
 mod classic;
 mod dry_run;
 mod people;
@@ -90,6 +91,9 @@ pub struct Arguments {
     /// Tag each photo with the names of its folders, starting at the folder that you give
     #[arg(long)]
     pub tag_folders: bool,
+    /// Make a chapter of each subfolder, or of each folder if you give several
+    #[arg(long, conflicts_with_all = ["name", "version_of"])]
+    pub chapters: bool,
     /// Add each folder to a private album of its name, which is created and entered if it is missing
     #[arg(long, conflicts_with = "name")]
     pub as_albums: bool,
@@ -149,6 +153,7 @@ impl Typed for Arguments {
             name: self.name.map(|name| check::image_name(&name)).transpose()?,
             strip_gps: self.strip_gps || context.settings.strip_gps.value,
             tag_folders: self.tag_folders,
+            chapters: self.chapters,
             as_albums: self.as_albums,
             exclude: paths::resolve_patterns(&self.exclude, context),
             dry_run: self.dry_run,
@@ -167,6 +172,7 @@ pub struct AddImage {
     pub name: Option<String>,
     pub strip_gps: bool,
     pub tag_folders: bool,
+    pub chapters: bool,
     /// Whether each path is a folder that goes into an album of its name.
     pub as_albums: bool,
     /// The patterns of `--exclude`.
@@ -290,6 +296,7 @@ impl AddImage {
         let admitting =
             Admitting { album: id, found_by: &found_by, is_sent: sent.is_some(), is_dry_run: self.dry_run };
         let frames = previews::sent_frames(sent.as_ref());
+        let chapter_depth = self.chapters.then(|| chapters::depth_below(&self.paths));
         let home = node.with(|node| node.home.path().to_owned()).await?;
         let exclusions = read_exclusions(&self.exclude, &self.paths)?;
         let (mut sources, mut report) =
@@ -361,7 +368,9 @@ impl AddImage {
         let images = sort_bursts(images).into_iter().map(|image| (image.path, image.image)).collect();
         let lost = |(path, reason): (PathBuf, String)| LostWords { path: path.display().to_string(), reason };
         report.words_left_out = found.unreadable.into_iter().map(lost).collect();
-        let addition = Addition { images, told_files, if_known, found_by, admitted };
+        let chapters =
+            chapter_depth.map(|depth| chapters::by_folder(&sources, &told_files, depth)).unwrap_or_default();
+        let addition = Addition { chapters, images, told_files, if_known, found_by, admitted };
         let (mut report, command) = report.add(node, id, addition).await?;
         Box::pin(report.make_lacking_previews(node, id, progress_sender)).await;
         report.paths_mut().for_each(|path| sources.show_origin(path));
@@ -408,6 +417,7 @@ type IsExcluded<'a> = &'a dyn Fn(&std::path::Path) -> bool;
 
 /// What an import is about to write.
 struct Addition {
+    chapters: chapters::FolderChapters,
     /// Each with the path of its file.
     images: Vec<(String, Image)>,
     told_files: Vec<ToldFile>,
@@ -527,7 +537,7 @@ impl AddedImages {
         id: AlbumId,
         addition: Addition,
     ) -> Result<(AddedImages, Option<CommandId>)> {
-        let Addition { images, told_files, if_known, found_by, admitted } = addition;
+        let Addition { chapters, images, told_files, if_known, found_by, admitted } = addition;
         if node.with(move |node| album_here(node, id).map(|album| will_contribute(node, album))).await?? {
             return Ok((self.keep_waiting(node, id, images, told_files).await?, None));
         }
@@ -571,6 +581,7 @@ impl AddedImages {
 
             entries.extend(renewal.facts);
             entries.extend(facts);
+            entries.extend(chapters::plan(node, album, chapters)?.into_iter().map(Fact::Note));
             crdt::overruled::mark_as_imported(&mut entries, clock_ms());
             Ok(((outcome, files, counts, lost), id, Wish::draft(entries, renewal.removes)))
         };

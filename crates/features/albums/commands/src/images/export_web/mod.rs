@@ -11,6 +11,8 @@ mod folder;
 pub mod making;
 mod page;
 
+use commands_core::selection::select::Sort;
+use node::timeline::AlbumOrder;
 use std::sync::Arc;
 
 use tokio::task::JoinSet;
@@ -92,10 +94,18 @@ async fn export(
             }
             entries.push(Arc::new(Entry::new(photo)));
         }
-        Ok::<_, Failure>((Heading::of(node, album), entries, withheld))
+        let order = if select.sort == Some(Sort::Album) {
+            Some(AlbumOrder::of(node, album))
+        } else {
+            AlbumOrder::if_arranged(node, album)
+        };
+        match &order {
+            Some(order) => entries.sort_by_cached_key(|entry| order.place_of(entry.file())),
+            None => entries.sort_by(|a, b| b.order().cmp(&a.order())),
+        }
+        Ok::<_, Failure>((Heading::of(node, album), entries, order, withheld))
     };
-    let (heading, mut entries, withheld) = node.read_snapshot(read_album).await??;
-    entries.sort_by(|a, b| b.order().cmp(&a.order()));
+    let (heading, entries, order, withheld) = node.read_snapshot(read_album).await??;
 
     let (album, dir_name) = (heading.name.clone(), dir.display().to_string());
     let mut report = ExportReport { album, dir: dir_name, ..ExportReport::default() };
@@ -104,7 +114,7 @@ async fn export(
     let write_page = {
         let (entries, folder) = (entries.clone(), folder.clone());
         move || {
-            let (list, images) = page::list(&heading, &entries, &folder);
+            let (list, images) = page::list(&heading, &entries, order.as_deref(), &folder);
             folder.write_page(&heading, &list).map(|()| images)
         }
     };

@@ -2,6 +2,7 @@
 //!
 //! A browser lets a page from a disk load neither modules nor data, so the list is a plain script.
 
+use node::timeline::AlbumOrder;
 use std::fmt::Write as _;
 use std::sync::Arc;
 
@@ -11,7 +12,8 @@ use super::entry::{Entry, public_id};
 use super::folder::WebFolder;
 use commands_core::prelude::*;
 
-const FIXED_FILES: [(&str, &str); 4] = [
+const FIXED_FILES: [(&str, &str); 5] = [
+    ("book.css", gallery_page::BOOK_STYLE),
     ("start.js", languages::START_SCRIPT),
     ("page.css", include_str!("page/page.css")),
     ("timeline.js", include_str!("page/timeline.js")),
@@ -27,6 +29,8 @@ pub(super) fn files() -> Vec<(&'static str, String)> {
     files.extend(FIXED_FILES.map(|(name, text)| (name, text.to_owned())));
     let code = languages::LOOKUP_MODULE.replace("\nexport ", "\n");
     files.push(("language.js", format!("{{\n{code}window.language = {{ t, tn }};\n}}\n")));
+    let code = gallery_page::BOOK_MODULE.replace("\nexport ", "\n");
+    files.push(("book.js", format!("{{\n{code}window.bookElement = bookElement;\n}}\n")));
     files
 }
 
@@ -109,15 +113,24 @@ impl<'a> ListedImage<'a> {
 }
 
 /// The script with the list of those entries that the folder has, and their number.
-pub(super) fn list(heading: &Heading, entries: &[Arc<Entry>], folder: &WebFolder) -> (String, u64) {
+pub(super) fn list(
+    heading: &Heading,
+    entries: &[Arc<Entry>],
+    order: Option<&AlbumOrder>,
+    folder: &WebFolder,
+) -> (String, u64) {
     #[derive(Serialize)]
     struct List<'a> {
         #[serde(flatten)]
         heading: &'a Heading,
         images: Vec<ListedImage<'a>>,
+        #[serde(skip_serializing_if = "Vec::is_empty")]
+        chapters: Vec<crdt::order::Section>,
     }
+    let (files, images): (Vec<_>, Vec<_>) =
+        entries.iter().filter_map(|it| Some((it.file(), ListedImage::of(it, folder)?))).unzip();
     let list =
-        List { heading, images: entries.iter().filter_map(|it| ListedImage::of(it, folder)).collect() };
+        List { heading, images, chapters: order.map(|order| order.sections(files)).unwrap_or_default() };
     // Only ASCII, since a web server may declare any encoding for it.
     let mut script = String::from("window.album = ");
     for unit in serde_json::to_string(&list).unwrap_or_default().encode_utf16() {

@@ -1,4 +1,4 @@
-// The timeline of an exported page: justified rows under month and day headings. Only what is near the window has elements.
+// The timeline of an exported page: justified rows under the headings of months and days, or of chapters. Only what is near the window has elements.
 
 /**
  * @typedef {object} ExportedImage
@@ -11,12 +11,13 @@
  * @property {string} [large]
  * @property {{file: string | null, live: boolean, turn: number}} [film] `live`: the image is a photo that can move
  */
-/** @typedef {{name: string, description: string | null, images: ExportedImage[]}} ExportedAlbum The newest image is first. */
+/** @typedef {{name: string, description: string | null, images: ExportedImage[], chapters?: ExportedChapter[]}} ExportedAlbum */
+/** @typedef {{title: string | null, text: string | null, count: number}} ExportedChapter An album without these has its newest image first. */
 
 // eslint-disable-next-line no-unused-vars -- viewer.js uses it; a page from a disk cannot import.
 const exportedTimeline = (() => {
   /** @typedef {{image: ExportedImage, left: number, width: number, startsDay: boolean}} Cell */
-  /** @typedef {{top: number, height: number, month: string, cells: Cell[], pictureHeight: number}} Line A month's heading has no cells. */
+  /** @typedef {{top: number, height: number, month: string, cells: Cell[], pictureHeight: number, chapter?: ExportedChapter}} Line A heading has no cells. */
 
   const { t, tn } = Reflect.get(window, "language");
   const MONTH_HEIGHT = 56;
@@ -25,6 +26,12 @@ const exportedTimeline = (() => {
   const album = Reflect.get(window, "album");
   const timeline = /** @type {HTMLElement} */ (document.getElementById("timeline"));
   const months = /** @type {HTMLSelectElement} */ (document.getElementById("months"));
+  /** By the index of their first images. @type {Map<number, ExportedChapter>} */
+  const chapters = new Map();
+  album.chapters?.reduce((first, chapter) => (chapters.set(first, chapter), first + chapter.count), 0);
+  const hasTitles = Boolean(album.chapters?.some(({ title }) => title));
+  /** Up to so many photos, the book is there before anybody prints, so that the browser waits for its pictures. */
+  const BOOK_READY_MAX = 5000;
   /** @type {Line[]} */
   let lines = [];
   /** @type {Map<Line, HTMLElement>} */
@@ -67,14 +74,25 @@ const exportedTimeline = (() => {
     const { images } = album;
     const [wanted, gap, dayGap] = width < 640 ? [86, 2, 8] : [220, 4, 18];
     const ratioOf = (/** @type {number} */ index) => Math.min(Math.max(images[index].ratio, 0.5), 3);
-    /** @type {(index: number, characters: number) => boolean} whether its date begins otherwise than the one before */
-    const differs = (index, characters) => !index || images[index].taken?.slice(0, characters) !== images[index - 1].taken?.slice(0, characters);
+    /** @type {(index: number, characters: number) => boolean} whether its chapter, or the beginning of its date, is another than before */
+    const differs = (index, characters) =>
+      chapters.size > 0 ? chapters.has(index) : !index || images[index].taken?.slice(0, characters) !== images[index - 1].taken?.slice(0, characters);
     const gapBefore = (/** @type {number} */ index) => (differs(index, 10) ? dayGap : gap);
     /** @type {Line[]} */
     const laidOut = [];
     let [top, month] = [0, ""];
     for (let first = 0, end; first < images.length; first = end) {
-      if (differs(first, 7)) {
+      const chapter = chapters.get(first);
+      if (chapter && hasTitles) {
+        month = chapter.title ?? t("More photos");
+        const line = { top, height: 0, month, cells: [], pictureHeight: 0, chapter };
+        // Its text may take many lines.
+        const heading = timeline.appendChild(drawLine(line));
+        line.height = heading.offsetHeight;
+        heading.remove();
+        laidOut.push(line);
+        top += line.height;
+      } else if (!chapter && differs(first, 7)) {
         month = monthText(images[first].taken);
         laidOut.push({ top, height: MONTH_HEIGHT, month, cells: [], pictureHeight: 0 });
         top += MONTH_HEIGHT;
@@ -92,7 +110,7 @@ const exportedTimeline = (() => {
       const cells = [];
       for (let index = first, left = 0; index < end; index++) {
         if (index > first) left += gapBefore(index);
-        const startsDay = Boolean(images[index].taken) && differs(index, 10);
+        const startsDay = chapters.size === 0 && Boolean(images[index].taken) && differs(index, 10);
         cells.push({ image: images[index], left, width: ratioOf(index) * pictureHeight, startsDay });
         left += ratioOf(index) * pictureHeight;
       }
@@ -107,7 +125,13 @@ const exportedTimeline = (() => {
    * @param {Line} line
    * @returns {HTMLElement}
    */
-  function drawLine({ top, height, month, cells, pictureHeight }) {
+  function drawLine({ top, height, month, cells, pictureHeight, chapter }) {
+    if (chapter) {
+      const heading = make("div", { className: "chapter" }, { top });
+      heading.append(make("h2", { textContent: month, dir: "auto" }), make("p", { textContent: chapter.text ?? "", dir: "auto" }));
+      return heading;
+    }
+
     const element = make("div", {}, { top, height });
     if (!cells.length) element.append(make("h2", { textContent: month }));
     cells.forEach(({ image, left, width, startsDay }, index) => {
@@ -183,16 +207,26 @@ const exportedTimeline = (() => {
     const photos = album.images.length - films;
     const counts = [photos && tn(photos, "{n} photo", "{n} photos"), films && tn(films, "{n} video", "{n} videos")].filter(Boolean);
     const text = counts.length > 1 ? t("{photos} and {films}", { photos: counts[0], films: counts[1] }) : counts[0];
-    const years = [...new Set(album.images.flatMap((image) => image.taken?.slice(0, 4) ?? []))];
-    const span = years.length > 1 ? `${years.at(-1)}–${years[0]}` : years[0];
+    const years = [...new Set(album.images.flatMap((image) => image.taken?.slice(0, 4) ?? []))].sort();
+    const span = years.length > 1 ? `${years[0]}–${years.at(-1)}` : years[0];
     return [text || t("No photos yet"), span].filter(Boolean).join(" · ");
   }
+
+  function addBook() {
+    // A book begins with the oldest photo.
+    const images = chapters.size > 0 ? album.images : [...album.images].reverse();
+    const photos = images.map(({ large, small, ratio, caption }) => ({ source: large || small ? `index_files/${large ?? small}` : "data:,", ratio, caption }));
+    document.body.append(Reflect.get(window, "bookElement")(album, album.chapters ?? [], photos, "lazy"));
+  }
+
+  if (album.images.length <= BOOK_READY_MAX) addBook();
+  else addEventListener("beforeprint", addBook, { once: true });
 
   document.getElementById("description")?.replaceChildren(...(album.description ? [album.description] : []));
   document.getElementById("summary")?.replaceChildren(summary());
   fitToWidth();
   months.append(...lines.filter((line) => !line.cells.length).map((line) => new Option(line.month)));
-  months.setAttribute("aria-label", t("Go to a month"));
+  months.setAttribute("aria-label", hasTitles ? t("Chapters") : t("Go to a month"));
   months.hidden = months.length < 2;
   months.addEventListener("change", () => scrollTo(0, timeline.offsetTop + (lines.find((line) => line.month === months.value)?.top ?? 0)));
   addEventListener("scroll", draw, { passive: true });

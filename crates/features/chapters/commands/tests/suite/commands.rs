@@ -1,0 +1,137 @@
+//! What members type, and what the lists, the history and exports then have.
+
+use testkit::World;
+use testkit::set_ups::refused;
+use testkit::stacks::run;
+
+use crate::{add_photos, listed, says};
+
+#[test]
+fn chapters_are_made_filled_moved_renamed_removed_and_undone() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    add_photos(&world, &alice, "abcde");
+
+    says(&alice, "chapter Hills d.bmp e.bmp --text Steep");
+    says(&alice, "chapter Sea --taken 2024-07-02..2024-07-03");
+    assert_eq!(listed(&alice, ""), "bcdea", "a new chapter stands by its date");
+    assert_eq!([listed(&alice, "--chapter sea"), listed(&alice, "--chapter none")], ["bc", "a"]);
+    assert_eq!([listed(&alice, "--sort date"), listed(&alice, "--reverse -n 2 --offset 1")], ["abcde", "ed"]);
+    assert_eq!(run(&alice, "get-images")["images"][2]["chapter"], "Hills");
+    assert_eq!(run(&alice, "search hills")["total"], 2);
+
+    let before = run(&alice, "log")["entries"][0]["id"].as_str().unwrap().to_owned();
+    says(&alice, "chapter Hills --before Sea");
+    says(&alice, "chapter Hills --rename Alps");
+    says(&alice, "arrange a.bmp --after d.bmp");
+    says(&alice, "chapter Sea --remove");
+    assert_eq!([listed(&alice, ""), listed(&alice, &format!("--at {before}"))], ["daebc", "bcdea"]);
+    assert_eq!(
+        run(&alice, "chapter")["chapters"],
+        serde_json::json!([{"title": "Alps", "text": "Steep", "photos": 3}])
+    );
+
+    let log = says(&alice, "log");
+    for told in [
+        "made the chapter Sea; put",
+        "moved the chapter Hills",
+        "renamed the chapter Hills to Alps",
+        "removed the chapter Sea",
+    ] {
+        assert!(log.contains(told), "{told}: {log}");
+    }
+    assert!(says(&alice, "why a.bmp").contains("to a place in Alps"));
+    assert!(says(&alice, &format!("diff {before}")).contains("Alps"));
+
+    for _ in 0..6 {
+        says(&alice, "undo");
+    }
+    assert_eq!(listed(&alice, ""), "abcde");
+    assert_eq!(run(&alice, "get-images").get("chapters"), None);
+}
+
+#[test]
+fn typed_names_keep_their_order_in_a_move_an_export_and_a_renaming() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    add_photos(&world, &alice, "abcd");
+
+    says(&alice, "arrange d b.bmp c.bmp --first");
+    assert_eq!(listed(&alice, ""), "dbca");
+    says(&alice, "export all --as p-#");
+    says(&alice, "export some c.bmp a.bmp --as p-#");
+
+    let read = |path: &str| std::fs::read(world.path(path)).unwrap();
+    for (exported, photo) in [("all/p-1", "d"), ("all/p-4", "a"), ("some/p-1", "c"), ("some/p-2", "a")] {
+        assert_eq!(read(&format!("{exported}.bmp")), read(&format!("{photo}.bmp")), "{exported}");
+    }
+
+    says(&alice, "rename-image c.bmp a.bmp #");
+    assert_eq!(listed(&alice, ""), "db12");
+    says(&alice, "arrange * --reset");
+    assert_eq!(listed(&alice, "--sort album"), "2b1d");
+}
+
+#[test]
+fn a_photo_moves_with_its_files_and_keeps_its_place_in_the_trash() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    testkit::stacks::add_stacks(&world, &alice);
+
+    assert!(says(&alice, "chapter Raw dusk.jpg").contains("put DSC_1.JPG into Raw"));
+    says(&alice, "arrange single.bmp --before DSC_1.NEF");
+    assert_eq!([listed(&alice, "--stacks"), listed(&alice, "--chapter Raw")], ["sDI", "sDDd"]);
+
+    says(&alice, "remove-image --chapter Raw --yes");
+    says(&alice, "restore --chapter Raw");
+    assert_eq!(listed(&alice, ""), "sDDdII");
+}
+
+#[test]
+fn each_subfolder_becomes_a_chapter_and_a_second_import_moves_nothing() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    for (path, seed) in ["year/day 10/a.bmp", "year/day 2/deep/b.bmp", "year/c.bmp"].into_iter().zip(1..) {
+        std::fs::create_dir_all(world.path(path).parent().unwrap()).unwrap();
+        world.image(path, seed);
+    }
+
+    says(&alice, "add-image year --chapters");
+    assert_eq!(listed(&alice, ""), "bac");
+    assert_eq!(run(&alice, "chapter")["chapters"][0]["title"], "day 2");
+
+    says(&alice, "arrange a.bmp --before b.bmp");
+    says(&alice, "add-image year --chapters");
+    assert_eq!(listed(&alice, ""), "abc");
+}
+
+#[test]
+fn a_mistake_changes_nothing_and_says_why() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    add_photos(&world, &alice, "ab");
+    for line in ["chapter Mallorca a.bmp", "chapter Rome", "set-role bob viewer"] {
+        says(&alice, line);
+    }
+    world.sync(&["alice", "bob"]);
+    let digest = alice.digest();
+
+    for (line, code, told) in [
+        ("chapter Malorca --first", "not_found", "Mallorca"),
+        ("get-images --chapter Malorca", "not_found", "Mallorca"),
+        ("chapter Rome --rename mallorca", "exists", "--chapter Rome"),
+        ("chapter Rome --after rome", "usage", "itself"),
+        ("chapter Paris x.bmp", "not_found", "x.bmp"),
+        ("arrange --first", "usage", "no image"),
+    ] {
+        assert!(refused(&alice, &Vec::from_iter(line.split(' ')), code).contains(told), "{line}");
+    }
+    refused(&bob, &["arrange", "b.bmp", "--first"], "denied");
+    assert!(says(&bob, "chapter").contains("Mallorca"));
+    assert_eq!(alice.digest(), digest);
+}
