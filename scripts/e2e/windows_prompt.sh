@@ -46,7 +46,7 @@ command_brings '/createAlbum trip' 'wim@trip'
 picture beach.bmp 1 2 3 >/dev/null
 types '/addImage pictures\be' Tab
 awaits ends_with 'pictures\\beach\.bmp'
-command_brings '' 'added 1 image'
+command_brings '' 'added 1 photo'
 types '/watch'
 # It shows nothing until the album changes.
 sleep 3

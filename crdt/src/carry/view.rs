@@ -153,6 +153,12 @@ impl Album {
 
     pub(super) fn origin_under(&self, fact: FactPosition, label: Option<&Label>) -> Origin {
         let packed = self.graph.packed(fact);
+
+        // No label counts for a note of an unknown field. But a plan has to find the copy that an earlier one has carried.
+        let label_of_op = || {
+            self.graph.labels.get(&fact.op).filter(|label| label.is_inherited() && packed.is_unknown_note())
+        };
+        let label = label.or_else(label_of_op);
         let may_be_quoted = label.is_some() && packed.note_field() == Some(Field::Comment);
 
         let text = match (packed.is_without_text() && !may_be_quoted) || packed.is_unknown_note() {

@@ -184,3 +184,8 @@ impl Album {
         totals.iter().fold(0, |mark, total| mark.wrapping_add(total.mark))
     }
 }
+
+/// The id of the chapter in the value of a position.
+pub(crate) fn chapter_named_by(position: &str) -> Option<&str> {
+    Position::split(position).chapter
+}

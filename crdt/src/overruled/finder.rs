@@ -55,6 +55,10 @@ impl<'a> Finder<'a> {
             return Some(self.describe(fact, None, Cause::Lost, Some(ending.op)));
         }
 
+        if let Some(removal) = self.end_of_chapter(fact) {
+            return Some(self.describe(fact, None, Cause::Lost, Some(removal.op)));
+        }
+
         let needed_files = self.needed_files(fact)?;
         let winner = self.winner_over(fact);
         let Some(file) = needed_files.into_iter().flatten().find(|file| !album.has_file(file)) else {
@@ -126,6 +130,21 @@ impl<'a> Finder<'a> {
             _ => None,
         }?;
         (album.slot_of(fact).next() == Some(fact)).then_some(ending)
+    }
+
+    /// For the text of a chapter, or a photo's place in one: the note, made apart, by which that chapter was removed.
+    fn end_of_chapter(&self, fact: FactPosition) -> Option<FactPosition> {
+        let (album, graph) = (self.album, &self.album.graph);
+        let keys = graph.packed(fact).note_keys()?;
+        let id = match keys.field {
+            Field::Intro => keys.value.and(Some(keys.key)),
+            Field::Position => crate::order::chapter_named_by(keys.value?),
+            _ => None,
+        }?;
+
+        let title = album.slot(THE_ALBUM, Field::Chapter, id).next()?;
+        let is_removed_apart = note_keys(graph, title).value.is_none() && graph.are_apart(title.op, fact.op);
+        (is_removed_apart && album.slot_of(fact).next() == Some(fact)).then_some(title)
     }
 
     /// The files that must be in the album for a fact to show. `None` if it cannot be overruled, or somebody has knowingly ended it.

@@ -59,7 +59,7 @@ fn a_script_sends_its_entries_in_groups_to_a_running_node() {
 
     assert!(run.code != 0 && run.err.contains("in line 41 of the script"), "{run:?}");
     assert!(requests.try_iter().count() < 10);
-    assert_eq!((alice.names().len(), run.out.matches("added 1 image").count()), (40, 40), "{run:?}");
+    assert_eq!((alice.names().len(), run.out.matches("added 1 photo").count()), (40, 40), "{run:?}");
 }
 
 #[test]
@@ -85,7 +85,7 @@ fn the_log_reads_the_same_with_summaries_of_large_commands_and_without() {
 
     let log = alice.ok(&["log", "-n", "5"]);
     assert!(
-        log.contains("rated 2,100 images 4 stars") && log.contains("the tag beach on 2,100 images"),
+        log.contains("rated 2,100 photos 4 stars") && log.contains("the tag beach on 2,100 photos"),
         "{log}"
     );
     assert!(delete_summaries() >= 2);

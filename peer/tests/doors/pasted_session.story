@@ -25,7 +25,7 @@ alice > /createAlbum trip
 created trip and entered it; you are its owner
 Next: /invite makes a code that others /join with
 alice@trip (0 peers) > /addImage samples
-added 17 images to trip, 1 other file skipped
+added 17 photos to trip, 1 other file skipped
   beacon-street-sunset.webp, blue-periwinkle.webp, canyon-wren.webp and 14 more
     (800 kB)
 Next: /getImages
@@ -37,7 +37,7 @@ carol is contributor of trip now
 Next: carol enters it with /enterAlbum trip
 alice added you to trip: /enterAlbum trip
 bob > /enterAlbum trip
-entered trip of alice: 17 images, 3 members, you are contributor
+entered trip of alice: 17 photos, 3 members, you are contributor
 you may add and filter images, remove your own, rate and chat
 Next: /getImages
 bob@trip (1 peer) > /filter tea-gardens.webp sepia
@@ -45,7 +45,7 @@ made tea-gardens.sepia.jpg in trip: look:sepia of tea-gardens.webp (220 kB)
 Next: /show tea-gardens.sepia.jpg
 alice added you to trip: /enterAlbum trip
 carol > /enterAlbum trip
-entered trip of alice: 18 images, 3 members, you are contributor
+entered trip of alice: 17 photos, 3 members, you are contributor
 you may add and filter images, remove your own, rate and chat
 Next: /getImages
 carol@trip (2 peers) > /rateImage tea-gardens.webp 5
@@ -152,7 +152,7 @@ carol@trip (2 peers) > /log --graph
 │  dot alice/f70b:20  clock alice/f70b:20
 ○  533848d3  alice let bob in as contributor
 │  dot alice/f70b:19  clock alice/f70b:19
-○  8c3198d8  alice added 17 images: beacon-street-sunset.webp,
+○  8c3198d8  alice added 17 photos: beacon-street-sunset.webp,
 │    blue-periwinkle.webp and 15 more
 │  dots alice/f70b:2-18  clock alice/f70b:18
 ○  cc46a821  alice made the album trip

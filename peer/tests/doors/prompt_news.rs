@@ -105,7 +105,7 @@ fn a_script_cannot_change_a_photo_by_a_shared_name() {
     let lines = [&["rate-image", PHOTO, "3", "--json"][..], &["purge", PHOTO, "--yes"], &[]];
     for words in lines {
         let run = alice.run(words, &format!("/removeImage {PHOTO}\n"));
-        assert!(run.code != 0 && (run.out + &run.err).contains("2 images are named"), "{words:?}");
+        assert!(run.code != 0 && (run.out + &run.err).contains("2 files are named"), "{words:?}");
     }
     assert_eq!(alice.digest(), digest);
 }

@@ -86,7 +86,7 @@ fn own_photos_are_found_beside_the_story_and_exports_are_removed() {
     world.image("my stories/photos/a.bmp", 1);
     world.image("my stories/photos/b.bmp", 2);
 
-    let story = "ann > /createAlbum trip\nann > /addImage photos/*.bmp casa-mila.webp\nadded 3 images\nann > /export out\n";
+    let story = "ann > /createAlbum trip\nann > /addImage photos/*.bmp casa-mila.webp\nadded 3 photos\nann > /export out\n";
     std::fs::write(world.path("my stories/own.story"), story).unwrap();
     let output = demo(&world, &["my stories/own.story"]).output().unwrap();
 
@@ -129,7 +129,7 @@ fn a_session_at_one_prompt_is_saved_and_plays_again() {
     type_at("alice@trip (0 peers) >", "/addUser bob", "bob sees: alice added you to trip");
     type_at("alice@trip (0 peers) >", "bob > /enterAlbum trip", "entered trip");
     type_at("bob@trip (1 peer) >", "/split bob", "bob | alice and carol");
-    type_at("bob@trip (0 peers) >", "/addImage cat.jpg", "added 1 image");
+    type_at("bob@trip (0 peers) >", "/addImage cat.jpg", "added 1 photo");
     type_at("bob@trip (0 peers) >", "alice > /why cat.jpg", "never had");
     type_at("alice@trip (0 peers) >", "/saveStory saved.story", "saved; to play it");
     type_at("alice@trip (0 peers) >", "/quit", "/quit");
@@ -191,7 +191,7 @@ fn a_line_means_what_it_means_at_the_prompt_and_namesakes_stay_apart() {
         bob > /addImage b/IMG_1.JPG
         demo > /heal
         alice > /removeImage IMG_1.JPG
-        error: 2 images are named
+        error: 2 files are named
         alice > /whoami
         taken as /status
         alice@trip > ls

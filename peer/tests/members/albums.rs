@@ -133,7 +133,7 @@ fn a_quit_without_anybody_online_warns_survives_a_kill_and_brings_the_last_edits
     person.line("");
     person.tab("/quitAlbum t", "/quitAlbum trip");
     person.types("/quitAlbum\r");
-    person.above("Last copies: no other member is known to have 1 image (last.bmp)");
+    person.above("Last copies: no other member is known to have 1 file (last.bmp)");
     person.until("the question", |screen| screen.text(screen.row).ends_with("Type yes:"));
     person.does("no", "nothing was changed");
     person.types("/quit\r");
@@ -312,5 +312,5 @@ fn the_copy_of_a_member_who_has_quit_does_not_count() {
     alice.ok(&["quit-album", "--yes"]);
     wait_until_heard(&alice);
     let run = bob.run(&["quit-album"], "");
-    assert!(run.err.contains("sets aside the last known copy of 1 image"), "{run:?}");
+    assert!(run.err.contains("sets aside the last known copy of 1 file"), "{run:?}");
 }

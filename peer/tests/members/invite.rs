@@ -77,7 +77,7 @@ fn a_code_is_all_that_a_newcomer_needs() {
     let spoken = code.to_uppercase().replace('-', " ");
     let run = join(&world, "bob", &spoken, &[]);
     assert_eq!(run.code, 0, "{run:?}");
-    assert!(run.out.contains("joined trip of alice, invited by alice: 2 images, 2 members"), "{run:?}");
+    assert!(run.out.contains("joined trip of alice, invited by alice: 2 photos, 2 members"), "{run:?}");
     assert!(run.out.contains("you are contributor: you may add images"), "{run:?}");
     let bob = world.home("bob");
     assert_eq!(bob.names(), ["a.bmp", "b.bmp"]);

@@ -41,7 +41,7 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | basics | `ids`, `space`, `common`, `strip_gps`, `config`, `news`, `health`, `stacks`, `timeline`, `photos`, `overruled`, `carried` |
+//! | basics | `ids`, `space`, `common`, `strip_gps`, `config`, `stacks`, `timeline`, `photos`, `news`, `health`, `overruled`, `carried` |
 //! | the user and the disk | `access`, `account`, `household`, `storage`, `file_check` |
 //! | albums and their files | `verify`, `custody`, `keep`, `albums`, `images` |
 //! | other members | `discovery`, `swarm`, `stage`, `together`, `succession`, `invitations` |

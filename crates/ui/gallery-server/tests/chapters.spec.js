@@ -100,6 +100,12 @@ test("chapters are made, and photos and chapters are dragged, while another memb
   await page.getByRole("button", { name: "Undo" }).last().click();
   await shown(page).toBe("Hills: c a d Sea: b More photos: f e");
 
+  if (!isMobile) {
+    // The free part of a chapter's last row means its end.
+    await (await drag(page, isMobile, tile(page, "f"), tile(page, "b"), [1.3, 0.5]))();
+    await shown(page).toBe("Hills: c a d Sea: b f More photos: e");
+  }
+
   await fromAlbumMenu(page, "By date");
   await shown(page).toBe("f e d c b a");
 });

@@ -26,7 +26,7 @@ test("an album has its head, and full rows under the days and months", async ({ 
   await expect(page.getByRole("link", { name: "3 members, 3 here now" })).toBeVisible();
   await expect(page.getByRole("heading", { name: "July 2024" })).toBeVisible();
   expect((await names(page)).slice(0, 4)).toEqual([expect.stringMatching(/^lake/), "live.jpg", "tower.jpg", "waves.mp4"]);
-  await expect(page.locator(".tile").first()).toHaveAccessibleName(/14 July 2024, 2 versions/);
+  await expect(page.locator(".tile").first()).toHaveAccessibleName(/14 July 2024, 2 files/);
   await expect(tile(page, "live.jpg")).toHaveAccessibleName(/Live Photo/);
   await expect(tile(page, "tower.jpg")).toHaveAccessibleName(/Favourite/);
   await expect(tile(page, "waves.mp4").locator(".tile-kind span")).toHaveAttribute("data-text", "0:04");
@@ -177,10 +177,10 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await tile(page, "f.jpg").click();
   await press(page, "Apply a filter");
   await page.getByRole("dialog").getByRole("button", { name: /^sepia/i }).click();
-  await press(page, "Add 2 versions");
-  await expect(page.getByRole("link", { name: /2 versions/ })).toHaveCount(2);
+  await press(page, "Edit 2 photos");
+  await expect(page.getByRole("link", { name: /2 files/ })).toHaveCount(2);
   // The news may come before the answer, and until that Undo is the cover's.
-  await expect(page.getByText("Made 2 versions")).toBeVisible();
+  await expect(page.getByText("Edited 2 photos")).toBeVisible();
 
   // The archive has the two edits under the names of their photos, once in front of each and once in its directory.
   await expect(chosen(page)).toBeHidden();
@@ -190,7 +190,7 @@ test("photos chosen with the mouse are changed together, and each change is undo
   const archive = readFileSync(await edits.path(), "latin1");
   expect(archive.match(/[cf](\.sepia)?\.jpg/g).sort()).toEqual(["c.jpg", "c.jpg", "f.jpg", "f.jpg"]);
   await undo();
-  await expect(page.getByRole("link", { name: /2 versions/ })).toHaveCount(0);
+  await expect(page.getByRole("link", { name: /2 files/ })).toHaveCount(0);
 });
 
 test("all works by keys @desktop", async ({ page, open, alice, newAlbum }) => {

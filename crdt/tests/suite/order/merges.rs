@@ -137,6 +137,7 @@ pub(crate) fn the_photos_of_a_removed_chapter_stay_and_undo_brings_both_back() {
     put_into(&mut all[2], "Sea", &files("b"));
     assert_eq!(merged(&mut all), ":abc");
     assert!(!order_of(&all[0].album).is_arranged());
+    assert_eq!(losers(&all[0]), [user(b'C')]);
 
     undo(&mut all[1]);
     assert_eq!(merged(&mut all), "Sea:bc :a");

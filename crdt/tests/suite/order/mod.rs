@@ -73,7 +73,7 @@ fn entry(peer: &Peer, name: &str) -> FactId {
 fn pen(peer: &Peer) -> Pen {
     let device = peer.author.device.public();
     let random = blake3::hash(&[&device.0[..], &peer.album.received().to_le_bytes()].concat());
-    Pen { device, random: *random.as_bytes().first_chunk().unwrap(), at: AT }
+    Pen { device, random: *random.as_bytes().first_chunk().unwrap(), at: AT + peer.album.received() }
 }
 
 fn write_notes(peer: &mut Peer, notes: Vec<Note>) {

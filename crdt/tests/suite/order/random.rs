@@ -99,7 +99,7 @@ fn play_step(peer: &mut Peer, step: u32, random: &mut ChaCha8Rng) {
                 peer,
                 chosen
                     .iter()
-                    .map(|file| Note::of_file(*file, Field::Taken, Some(date.clone()), AT))
+                    .map(|file| Note::of_file(*file, Field::Taken, Some(date.clone()), pen(peer).at))
                     .collect(),
             );
             names.retain(|name| {

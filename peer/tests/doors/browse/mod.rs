@@ -61,7 +61,7 @@ fn photos_are_rated_removed_and_brought_back_by_single_keys() {
     sees(&mut alice, "3.bmp · Sat 27 Jul 2024 19:00 · by alice");
 
     types_and_sees(&mut alice, "\x1b[C \x1b[C ", "2 selected");
-    types_and_sees(&mut alice, "3", "rated 2 images 3 stars");
+    types_and_sees(&mut alice, "3", "rated 2 photos 3 stars");
     types_and_sees(&mut alice, "?", "/rateImage");
 
     // The last key before the end is not lost.
@@ -235,7 +235,7 @@ fn the_unrated_photos_are_found_and_removed_together() {
     sees(&mut alice, "no longer in this list");
 
     types_and_sees(&mut alice, "ax", "Remove 2 photos for all members?");
-    types_and_sees(&mut alice, "y", "removed 2 images");
+    types_and_sees(&mut alice, "y", "removed 2 photos");
     assert!(home.names().contains(&"1.bmp".to_owned()));
     assert_eq!(home.names().len(), 3);
 }
@@ -268,7 +268,7 @@ fn an_album_is_sorted_out_by_its_ratings() {
 
     let mut alice = browse(&world, "alice", &["--rating", "..2"]);
     sees(&mut alice, "1 of 2");
-    types_and_sees(&mut alice, "axy", "removed 2 images");
+    types_and_sees(&mut alice, "axy", "removed 2 photos");
     sees(&mut alice, "No photo matches");
     assert_eq!(world.home("alice").names(), ["1.bmp"]);
 }

@@ -286,10 +286,10 @@ mod tests {
         activity.counts_of("member40").added = 1;
 
         let expected = [
-            "member40 added 1 image, rated 40 images and sent 1 chat line",
-            "member39 rated 39 images and sent 1 chat line",
-            "member38 rated 38 images and sent 1 chat line",
-            "member37 rated 37 images and sent 1 chat line",
+            "member40 added 1 file, gave 40 ratings and sent 1 chat line",
+            "member39 gave 39 ratings and sent 1 chat line",
+            "member38 gave 38 ratings and sent 1 chat line",
+            "member37 gave 37 ratings and sent 1 chat line",
             "36 more members made 702 changes",
             "member38: hello again",
             "member39: hello again",

@@ -7,7 +7,7 @@
 //! ```
 
 use crdt::id::HeaderHash;
-use node::run::ARRIVAL_TIMES;
+use node::run::{ARRIVAL_TIMES, CLOCK_SLACK_MS};
 use store::Db;
 
 use crate::prelude::*;
@@ -30,6 +30,28 @@ pub async fn fill_arrival_times(
     let times = blocking(move || arrival_times(&db, album, ids)).await;
     for (id, time) in ops {
         *time = times.get(id).cloned();
+    }
+    Ok(())
+}
+
+/// Gives ops their time of arrival if they state no time, or one that cannot be true. A note has such a time if it replaces one
+/// from a computer whose clock is ahead. Each op is given by its id in hex, with its stated time and the field for its arrival.
+pub async fn fill_times(
+    node: &Handle,
+    album: AlbumId,
+    mut ops: Vec<(&String, &mut Option<String>, &mut Option<String>)>,
+) -> Result<()> {
+    fill_arrival_times(node, album, ops.iter_mut().map(|(id, _, arrival)| (*id, &mut **arrival)).collect())
+        .await?;
+
+    let parse_ms =
+        |time: &Option<String>| Some(time.as_ref()?.parse::<jiff::Timestamp>().ok()?.as_millisecond());
+    for (_, stated, arrival) in ops {
+        match parse_ms(stated).zip(parse_ms(arrival)) {
+            Some((stated_ms, arrival_ms)) if stated_ms - arrival_ms > CLOCK_SLACK_MS as i64 => *stated = None,
+            Some(_) => *arrival = None,
+            None => {}
+        }
     }
     Ok(())
 }

@@ -75,6 +75,9 @@ impl Notes {
 
         let verb = if self.field == Field::Comment { "wrote" } else { "changed" };
         let example = note_text(self.field, first, &short_name(&first.name));
+        if !self.photos.is_zero() && self.field != Field::Comment {
+            return format!("changed the {} of {}: {example}, and more", self.detail(), self.photos_text());
+        }
         format!("{verb} {}: {example}, and {} more", self.counted(), self.count.saturating_sub(1))
     }
 
@@ -94,7 +97,7 @@ impl Notes {
         }
     }
 
-    /// `took back 3 tags`, `took back the caption of a.jpg`.
+    /// `took back the change to the tags of 4 photos`.
     pub fn taken_back_text(&self) -> String {
         match &self.notes[..] {
             notes if self.field == Field::Published => {
@@ -118,8 +121,19 @@ impl Notes {
                 format!("took back the {} {}", nouns(self.field).0, short_name(title))
             }
             [_] if self.count == 1 => format!("took back the album's {}", nouns(self.field).0),
+            _ if !self.photos.is_zero() => {
+                format!("took back the change to the {} of {}", self.detail(), self.photos_text())
+            }
             _ => format!("took back the changes to {}", self.counted()),
         }
+    }
+
+    /// What the notes are of their photos.
+    fn detail(&self) -> &'static str {
+        let (one, many) = nouns(self.field);
+        let has_one_value = !matches!(self.field, Field::Tag | Field::Comment | Field::Person);
+        let is_one = self.count == 1 || (has_one_value && self.photos.get() == 1);
+        if is_one { one } else { many }
     }
 
     fn counted(&self) -> String {

@@ -17,7 +17,7 @@ pub async fn on_behalf_of<T>(request: Request, work: impl Future<Output = T>) ->
 }
 
 /// Fails with a question, unless the running request carries a yes to just these facts. Work that no request has started has none.
-pub(crate) fn require_yes_to(
+pub fn require_yes_to(
     facts: &impl std::fmt::Debug,
     text: String,
     prompt: &str,

@@ -91,17 +91,17 @@ impl Arrange {
         let photos = planning.chosen_photos(order, which)?;
 
         if self.reset {
-            planning.add_positions(album.sort_by_date_again(&photos, &pen), |photos| {
+            planning.add_positions(&photos, album.sort_by_date_again(&photos, &pen), |photos| {
                 format!("sorted {photos} by date again")
             });
         } else if self.no_chapter {
-            planning.add_positions(album.put_into_chapter(&photos, None, &pen), |photos| {
+            planning.add_positions(&photos, album.put_into_chapter(&photos, None, &pen), |photos| {
                 format!("put {photos} into no chapter")
             });
         } else {
             let (goal, place) = self.goal(album, order)?;
             let notes = order.move_photos(album, &photos, goal, &pen).map_err(no_room)?;
-            planning.add_positions(notes, |photos| format!("moved {photos} {place}"));
+            planning.add_positions(&photos, notes, |photos| format!("moved {photos} {place}"));
         }
         Ok(())
     }

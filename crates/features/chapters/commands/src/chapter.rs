@@ -165,7 +165,8 @@ impl EditChapter {
                     .unwrap_or_else(|| number_by_date(order, &photos));
                 let (before, after) = neighbours(&others, number);
                 let (chapter, notes) = Chapter::make(title, before, after, &pen).map_err(no_room)?;
-                planning.add(notes, format!("made the chapter {title}"));
+                let remark = if photos.is_empty() { ", which shows once it has a photo" } else { "" };
+                planning.add(notes, format!("made the chapter {title}{remark}"));
                 chapter
             }
         };
@@ -178,7 +179,7 @@ impl EditChapter {
         self.plan_words(planning, &mut chapter, &others)?;
 
         let positions = album.put_into_chapter(&photos, Some(&chapter), &pen);
-        planning.add_positions(positions, |photos| format!("put {photos} into {}", chapter.title));
+        planning.add_positions(&photos, positions, |photos| format!("put {photos} into {}", chapter.title));
         Ok(())
     }
 
@@ -194,8 +195,10 @@ impl EditChapter {
         {
             if let Some(other) = others.iter().find(|other| is_same_title(&other.title, &title)) {
                 let flag = format!("--chapter {}", quote_if_needed(&chapter.title));
-                let hint =
-                    format!("to move its photos there: \0/chapter {} {flag}", as_argument(&other.title));
+                let hint = format!(
+                    "choose another title; \0/chapter {} {flag} moves the photos there",
+                    as_argument(&other.title)
+                );
                 return Err(Failure::new(
                     Code::Exists,
                     format!("the album has a chapter {:?} already", other.title),

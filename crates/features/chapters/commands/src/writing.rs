@@ -41,8 +41,13 @@ impl Planning<'_> {
         self.reply.steps.push(done);
     }
 
-    /// Adds positions. `done` gets the words for their photos.
-    pub(crate) fn add_positions(&mut self, notes: Vec<Note>, done: impl FnOnce(&str) -> String) {
+    /// Adds the positions of some of the `chosen` photos. `done` gets the words for those.
+    pub(crate) fn add_positions(
+        &mut self,
+        chosen: &[BlobHash],
+        notes: Vec<Note>,
+        done: impl FnOnce(&str) -> String,
+    ) {
         if notes.is_empty() {
             return;
         }
@@ -50,9 +55,9 @@ impl Planning<'_> {
         self.reply.photos = Photos::of_album(self.node, self.album).count_touched(files());
 
         let photos = if notes.len() <= NAMED_MAX {
-            let views = files().filter_map(|file| self.album.images_of_blob(&file).into_iter().next());
-            let mut names: Vec<String> = views.map(|view| view.name).collect();
-            names.sort();
+            let moved = chosen.iter().filter(|photo| files().any(|file| file == **photo));
+            let views = moved.filter_map(|file| self.album.images_of_blob(file).into_iter().next());
+            let names: Vec<String> = views.map(|view| view.name).collect();
             human::list_names(&names, NAMED_MAX)
         } else {
             self.reply.photos.to_string()
@@ -82,7 +87,7 @@ impl Planning<'_> {
 }
 
 pub(crate) fn no_room(error: NoRoom) -> Failure {
-    let hint = "arranging all photos of the chapter at once makes room: \0/arrange --chapter TITLE --first";
+    let hint = "arranging all photos of the chapter at once mends this: \0/arrange --chapter TITLE --first";
     Failure::new(Code::TooLarge, error.to_string(), hint)
 }
 

@@ -8,7 +8,6 @@ use messages::News;
 use serde::{Deserialize, Serialize};
 use terminal::human;
 
-use crate::images::view::ImageEntry;
 use crate::stacks::Stacks;
 
 /// It is shown as `3 photos`.
@@ -28,9 +27,10 @@ impl PhotoCount {
         (Self::new(originals.len()), originals)
     }
 
-    /// The photos among entries that have no file. Only a recipe can put such an entry beneath another.
-    pub fn of_originals(entries: &[ImageEntry]) -> Self {
-        Self::new(entries.iter().filter(|entry| entry.version_of.is_none()).count())
+    /// The photos among entries that have no file, of which each tells whether it is a version. Only a recipe can put such an entry
+    /// beneath another.
+    pub fn of_originals(are_versions: impl Iterator<Item = bool>) -> Self {
+        Self::new(are_versions.filter(|is_version| !is_version).count())
     }
 
     /// The photo that has come or gone with this news, if any.

@@ -91,6 +91,11 @@ impl<'a> Photo<'a> {
         self.noted_last_in(field)?.noted(&self.file, field)
     }
 
+    /// Who has written that value.
+    pub fn noted_by(self, field: Field) -> Option<UserId> {
+        self.noted_last_in(field)?.noted_by(&self.file, field)
+    }
+
     /// The place that a member or a sidecar has stated.
     pub fn place(self) -> Option<(f64, f64)> {
         self.album_of_place()?.place(&self.file)

@@ -56,7 +56,7 @@ pub use large_edit::{EditTurn, EditTurns, FACTS_PER_TURN, LargeEdit, LastCheck, 
 pub use origin::Origin;
 pub(crate) use snapshot::releasing_memory;
 pub use state::{InputQueues, Node, NodeParts, Snapshot};
-pub use storage::{ARRIVAL_TIMES, Durable};
+pub use storage::{ARRIVAL_TIMES, CLOCK_SLACK_MS, Durable};
 pub(crate) use storage::{StoredAlbum, receive_stored_ops, write_of};
 
 /// A turn that takes so long is logged. `scripts/scale/large_album.py` reads these lines.

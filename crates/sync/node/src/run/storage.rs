@@ -274,13 +274,17 @@ pub(crate) fn write_of(album: AlbumId, op: &Op) -> Write {
     Write::Op { album: album.0, hash: op.hash.0, bytes: op.bytes().as_bytes().to_vec() }
 }
 
+/// A time that is further ahead of the clock than this is wrong.
+pub const CLOCK_SLACK_MS: u64 = 60 * 60 * 1000;
+
 /// If more ops than this are stored at once, the adds among them get no time of arrival. It would slow down a first download.
 const TIMED_ADDS_MAX: usize = 64;
 
 /// The writes that store the present time beside those ops that do not tell when they happened. A removal contains no time,
 /// and what an undo or a repeated add writes again has its old one. The last write notes how far the album has got by now.
 pub(super) fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write> {
-    let arrival_time = clock_ms().to_le_bytes();
+    let now_ms = clock_ms();
+    let arrival_time = now_ms.to_le_bytes();
     let may_need_arrival_time = |op: &&Arc<Op>| {
         let is_removal = op.facts.is_empty() && !op.header.removes.is_empty();
         // `batch` marks undos. It also marks the later ops of a long command, which would not need the time.
@@ -288,7 +292,8 @@ pub(super) fn arrival_time_writes(album: AlbumId, ops: &[Arc<Op>]) -> Vec<Write>
 
         // Only the whole album tells a repeated add from a first one, so each add gets a time, unless very many come at once.
         let is_add = matches!(op.facts.first().map(|first| &first.fact), Some(crdt::fact::Fact::Image(_)));
-        is_removal || is_marked || (is_add && ops.len() <= TIMED_ADDS_MAX)
+        let is_ahead = matches!(op.facts.first().map(|first| &first.fact), Some(crdt::fact::Fact::Note(note)) if note.at > now_ms + CLOCK_SLACK_MS);
+        is_removal || is_marked || is_ahead || (is_add && ops.len() <= TIMED_ADDS_MAX)
     };
     let write = |op: &Arc<Op>| ARRIVAL_TIMES.put(&(album, op.hash), &arrival_time);
     let last_arrival = ops.last().map(|op| super::past::arrival_write(album, op.hash));

@@ -30,6 +30,7 @@ fn example_arguments(name: &str) -> &'static [&'static str] {
         "set-place" => &["a.jpg", "--to", "-33.9,151.2"],
         "set-date" => &["a.jpg", "--shift", "-7h"],
         "turn" => &["a.jpg", "-90"],
+        "arrange" => &["a.jpg", "--first"],
         "pin" | "unpin" => &["a.jpg"],
         "add-image" => &["a.jpg", "b.jpg"],
         "rate-image" => &["a.jpg", "5"],

@@ -128,7 +128,7 @@ fn news_of_a_moment_become_few_lines() {
     let mut many: Vec<Notice> = (0..12).map(|i| added(&format!("{i}.jpg"), "bob")).collect();
     many.push(added("c.jpg", "carol"));
     many.push(added("d.jpg", "carol"));
-    let expect = ["bob added 12 images", "carol added 2 images", "/log shows each change"];
+    let expect = ["bob added 12 photos", "carol added 2 photos", "/log shows each change"];
     assert_eq!(notice::summary(&many), expect);
     assert_eq!(notice::summary(&[]), Vec::<String>::new());
     let told_twice = |news: Notice| notice::summary(&[news.clone(), news]);

@@ -36,14 +36,16 @@ function bookRows(photos) {
  * @param {BookChapter[]} chapters They take the photos one after the other. Without any, the book is one run of photos.
  * @param {BookPhoto[]} photos
  * @param {"lazy" | "eager"} loading
+ * @param {string} lastTitle It stands above the photos that are in no chapter, if there are chapters.
  */
-export function bookElement({ name, description }, chapters, photos, loading) {
+export function bookElement({ name, description }, chapters, photos, loading, lastTitle) {
   const cover = bookPart("header", "book-cover", bookPart("h1", "", name), description && bookPart("p", "", description));
   const book = bookPart("article", "book", cover);
 
   let end = 0;
   for (const { title, text, count } of chapters.length > 0 ? chapters : [{ title: null, text: null, count: photos.length }]) {
-    const section = bookPart("section", "", title && bookPart("h2", "", title), text && bookPart("p", "", text));
+    const heading = title ?? (chapters.length > 1 ? lastTitle : null);
+    const section = bookPart("section", "", heading && bookPart("h2", "", heading), text && bookPart("p", "", text));
     for (const row of bookRows(photos.slice(end, (end += count)))) {
       section.append(bookPart("div", "book-row", ...row.map((photo) => bookFigure(photo, loading))));
     }

@@ -25,7 +25,7 @@ export async function show(root, { api, me, signal }) {
     ratio: tile.width && tile.height ? tile.width / tile.height : 4 / 3,
     caption: tile.caption,
   }));
-  const book = bookElement({ name: me.album, description: albums.find(({ id }) => id === api.id)?.description }, tiles.chapters, photos, "eager");
+  const book = bookElement({ name: me.album, description: albums.find(({ id }) => id === api.id)?.description }, tiles.chapters, photos, "eager", t("More photos"));
 
   const state = h("p", { class: "muted", role: "status" });
   const printButton = button({ label: t("Print"), icon: "print", kind: "primary", onClick: () => print() });

@@ -49,12 +49,18 @@ function dragOfPhotos(api, { grid, choice }, images) {
   /** @type {{element: HTMLElement, goal: Goal} | null} */
   let target = null;
 
+  /** A row may end before the screen does. @type {(x: number, y: number) => Element | null} */
+  function lastTileBefore(x, y) {
+    const isBefore = (/** @type {DOMRect} */ { top, bottom, right }) => top <= y && y <= bottom && right <= x;
+    return [...grid.element.querySelectorAll(".tile")].findLast((tile) => isBefore(tile.getBoundingClientRect())) ?? null;
+  }
+
   /** @type {(x: number, y: number) => typeof target} */
   function targetAt(x, y) {
     const beneath = document.elementFromPoint(x, y);
     // A drop on a heading means the beginning of its chapter.
     const heading = beneath?.closest(".chapter-heading");
-    const shown = grid.tileAt(heading?.nextElementSibling ?? beneath);
+    const shown = grid.tileAt(heading?.nextElementSibling ?? beneath) ?? (grid.element.contains(beneath) ? grid.tileAt(lastTileBefore(x, y)) : undefined);
     if (!shown?.tile) return grid.element.contains(beneath) ? target : null;
 
     const { left, width } = shown.element.getBoundingClientRect();

@@ -26,7 +26,12 @@ const fill = async (api, images, title, text) => ({ ...(await api.run("chapter",
 /** Asks for a chapter, which may be a new one, and puts the photos into it. @param {Api} api @param {ImageId[]} images */
 export async function putIntoChapter(api, images) {
   const { chapters } = await api.run("chapters");
-  const askNew = () => formDialog({ title: t("New chapter"), fields: wordFields({}), yes: t("Save"), submit: ({ title, text }) => fill(api, images, title, text) });
+  /** A title that is known means that chapter, whose text must stay. @param {Record<string, string>} values */
+  const submit = ({ title, text }) => {
+    const known = chapters.find((chapter) => chapter.title.toLowerCase() === title.toLowerCase());
+    return fill(api, images, known?.title ?? title, text && [known?.text, text].filter(Boolean).join("\n\n"));
+  };
+  const askNew = () => formDialog({ title: t("New chapter"), fields: wordFields({}), yes: t("Save"), submit });
 
   let next = chapters.length > 0 ? null : askNew;
   if (!next) {

@@ -153,7 +153,8 @@ const setCover = (api, images) => change(api, api.run("set-cover", {}, images), 
 async function whereWordsGo(targets, command) {
   if (!targets.images[0].album_ids) return { note: false };
 
-  const plan = await changePhotos(targets, command, { dry_run: true });
+  // A trial of `set-date` has to say what it would do with the dates.
+  const plan = await changePhotos(targets, command, { dry_run: true, ...(command === "set-date" && { clear: true }) });
   const albums = plan.albums.filter((album) => !album.is_read_only).map(({ id }) => id);
   return { note: audienceNote(targets.me, albums), albums };
 }

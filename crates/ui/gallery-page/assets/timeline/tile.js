@@ -25,7 +25,7 @@ function marksOf(tile) {
     is_new && { place: "new", text: t("New"), says: t("new") },
     (kind === "film" || kind === "clip") && { place: "kind", icon: "play", text: length, says: `${t("video")} ${length}`.trim() },
     live && { place: "kind", icon: "live", says: t("Live Photo") },
-    hidden > 0 && { place: "kind", icon: "stack", text: `${hidden + 1}`, says: tn(hidden + 1, "{n} version", "{n} versions") },
+    hidden > 0 && { place: "kind", icon: "stack", text: `${hidden + 1}`, says: tn(hidden + 1, "{n} file", "{n} files") },
     is_favourite && { place: "talk", icon: "heart", says: t("Favourite") },
     mean && { place: "talk", icon: "star", text: mean, says: t("{stars} stars", { stars: mean }) },
     comments && { place: "talk", icon: "comment", text: `${comments}`, says: tn(comments, "{n} comment", "{n} comments") },

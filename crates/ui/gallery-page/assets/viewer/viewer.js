@@ -292,8 +292,8 @@ class Viewer {
    */
   #update(tile) {
     const slide = this.#strip.current;
-    // Among all photos, a new box may give the photo another own album, with other words.
-    if (slide?.tile.hash !== tile.hash || slide.tile.album_ids?.[0] !== tile.album_ids?.[0]) return this.#present(tile);
+    // Among all photos, a copy gives the photo a further album, and a new box may give it another own album, with other words.
+    if (slide?.tile.hash !== tile.hash || slide.tile.album_ids?.join() !== tile.album_ids?.join()) return this.#present(tile);
     if (slide.tile.turn !== tile.turn || slide.tile.taken !== tile.taken) this.#loadDetails().catch(() => {});
     if (pictureKey(slide.tile) !== pictureKey(tile)) return this.#showPicture(tile);
     const hasArrived = tile.local && !slide.tile.local;

@@ -294,8 +294,8 @@ test("a rotation of several photos starts from the turn in sight @desktop", asyn
   await press(page, "Apply a filter");
   await page.getByRole("tab", { name: "More" }).click();
   await page.getByRole("tabpanel").getByRole("button", { name: /^(rotate|turn)/i }).click();
-  await press(page, "Add 2 versions");
-  await expect(page.getByText("Made 2 versions")).toBeVisible();
+  await press(page, "Edit 2 photos");
+  await expect(page.getByText("Edited 2 photos")).toBeVisible();
 
   const { images } = await user.run("get-images", "--all-albums", "--name", "a.*");
   expect(images.find((image) => image.recipe === "rotate:90").turn).toBe(90);

@@ -29,7 +29,7 @@ impl ChapterChoice {
             let is_gone = || {
                 Failure::new(
                     Code::NotFound,
-                    format!("the album no longer has the chapter {:?}", self.title),
+                    format!("the album no longer has the chapter that was called {:?} then", self.title),
                     "",
                 )
             };

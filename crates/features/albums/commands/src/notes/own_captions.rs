@@ -15,8 +15,8 @@ const CAPTION_COLUMNS: usize = 50;
 #[derive(Debug, Default)]
 pub struct OwnCaptions {
     count: PhotoCount,
-    /// The name and the caption of each of these photos.
-    captions: Vec<(String, String)>,
+    /// For each of these photos its name, who wrote its caption, and that caption.
+    captions: Vec<(String, String, String)>,
 }
 
 impl OwnCaptions {
@@ -42,10 +42,12 @@ impl OwnCaptions {
         }
 
         let named = replaced.into_iter().take(count.get() as usize);
-        OwnCaptions {
-            count,
-            captions: named.map(|(view, caption)| (view.name.clone(), caption.to_owned())).collect(),
-        }
+        let describe = |(view, caption): (&ImageView, &str)| {
+            let author = photos.photo(view.image.hash).noted_by(Field::Caption);
+            let author = author.map(|user| photos.node.name_of(&user)).unwrap_or_default();
+            (view.name.clone(), author, caption.to_owned())
+        };
+        OwnCaptions { count, captions: named.map(describe).collect() }
     }
 
     /// Fails with a question, unless there are none or the user has agreed.
@@ -55,9 +57,10 @@ impl OwnCaptions {
         }
 
         let mut text = format!("this would replace the caption of {}\n", self.count);
-        for (name, caption) in self.captions.iter().take(NAMED_MAX) {
+        for (name, author, caption) in self.captions.iter().take(NAMED_MAX) {
             let caption = shorten(&caption.replace('\n', " "), CAPTION_COLUMNS);
-            text += &format!("  {}: \"{caption}\"\n", shorten(name, IMAGE_NAME_COLUMNS));
+            let (name, author) = (shorten(name, IMAGE_NAME_COLUMNS), shorten(author, USER_NAME_COLUMNS));
+            text += &format!("  {name}: \"{caption}\", by {author}\n");
         }
         if self.captions.len() > NAMED_MAX {
             text += &format!("  and {} more\n", self.captions.len() - NAMED_MAX);

@@ -82,7 +82,7 @@ fn one_undo_in_either_album_takes_a_whole_move_back() {
     assert_eq!(counts(), (3, 0));
 
     let moved = bob.ok(&["move-image", "--by", "bob", "--to", "mine"]);
-    assert_eq!((moved.as_str(), counts()), ("moved 2 images from trip to mine: a.bmp and b.bmp\n", (1, 2)));
+    assert_eq!((moved.as_str(), counts()), ("moved 2 photos from trip to mine: a.bmp and b.bmp\n", (1, 2)));
     let undone = bob.json(&["undo"]);
     assert_eq!(
         (&undone["album"], &undone["also"]["album"], counts()),

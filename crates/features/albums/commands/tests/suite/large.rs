@@ -30,7 +30,7 @@ fn a_command_about_thousands_stays_one_amid_chat_and_reaches_the_others() {
         alice.ok(&["say", "meanwhile"]);
     }
     world.sync(&["alice", "bob"]);
-    assert!(bob.ok(&["log", "-n", "1"]).contains("alice rated 2,348 images 4 stars"));
+    assert!(bob.ok(&["log", "-n", "1"]).contains("alice rated 2,348 photos 4 stars"));
     assert_eq!(bob.json(&["log", "-n", "1"])["entries"][0]["did"].as_array().unwrap().len(), MANY);
     alice.ok(&["remove-image", "*"]);
     assert_eq!(count(&alice, &[]), 0);

@@ -209,7 +209,7 @@ fn at_the_prompt_words_need_no_quotes_and_others_hear_of_them() {
     let (mut alice, mut bob) = (Person::sit(&world, "alice"), Person::sit(&world, "bob"));
     alice.does("/comment a.bmp That's Anna's", "trip: commented on a.bmp: \"That's Anna's\"");
     bob.above("alice commented on a.bmp: \"That's Anna's\"");
-    alice.does("/tag beach *", "put the tag beach on 4 images");
+    alice.does("/tag beach *", "put the tag beach on 4 photos");
     bob.above("alice changed 4 tags");
     alice.does("/getImages", "name   stars  size  by     taken");
     alice.tab("/getImages --tag be", "/getImages --tag beach");

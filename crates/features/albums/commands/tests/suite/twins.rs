@@ -52,7 +52,7 @@ fn people_see_twins_once_with_what_both_wrote() {
     let info = says(&format!("info {}", alice.json(&["get-images"])["images"][0]["hash"].as_str().unwrap()));
     assert!(["of-alice", "of-bob", "3.50"].iter().all(|word| info.contains(word)), "{info}");
     assert!(says("export out").contains("wrote 2 files"));
-    assert!(says("rate-image x* 5").contains("rated 1 image"));
+    assert!(says("rate-image x* 5").contains("rated 1 photo"));
     assert!(!says("save x* saved").contains("already"));
     says("rename-image x* z");
     assert!(alice.names()[..2].iter().all(|name| name.starts_with("z.bmp")));

@@ -110,6 +110,29 @@ fn each_subfolder_becomes_a_chapter_and_a_second_import_moves_nothing() {
 }
 
 #[test]
+fn folders_become_chapters_by_date_unless_they_are_numbered() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    let photos = [
+        ("year/April/IMG_20240401_120000.bmp", 1), ("year/March/IMG_20240301_120000.bmp", 2),
+        ("book/1 End/IMG_20241201_120000.bmp", 3), ("book/2 Start/IMG_20240101_120000.bmp", 4),
+        ("Alone/a.bmp", 5),
+    ];
+    for (path, seed) in photos {
+        std::fs::create_dir_all(world.path(path).parent().unwrap()).unwrap();
+        world.image(path, seed);
+    }
+    for folder in ["year", "book", "Alone"] {
+        says(&alice, &format!("add-image {folder} --chapters"));
+    }
+
+    let list = run(&alice, "chapter");
+    let titles: Vec<_> = list["chapters"].as_array().unwrap().iter().map(|chapter| &chapter["title"]).collect();
+    assert_eq!(titles, ["March", "April", "1 End", "2 Start", "Alone"]);
+}
+
+#[test]
 fn a_mistake_changes_nothing_and_says_why() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);

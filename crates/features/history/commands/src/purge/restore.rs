@@ -307,7 +307,13 @@ impl Show for RestoredImages {
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let with_copy = self.restored.iter().filter(|image| !image.lacks_copy());
-        let names: Vec<String> = with_copy.clone().map(|image| image.name.clone()).collect();
+        // What has come back with its photo is a part of that.
+        let files: BTreeSet<_> = with_copy.clone().map(|image| image.hash).collect();
+        let is_part = |image: &ImageEntry| {
+            image.stack.as_ref().is_some_and(|stack| stack.top != image.hash && files.contains(&stack.top))
+        };
+        let names: Vec<String> =
+            with_copy.clone().filter(|image| !is_part(image)).map(|image| image.name.clone()).collect();
         let (album, without_copy) = (clean(&self.album), WithoutCopy::among(&self.restored));
         let mut lines = Vec::new();
         if !names.is_empty() || without_copy.is_none() {

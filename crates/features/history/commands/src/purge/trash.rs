@@ -252,7 +252,7 @@ impl Show for TrashList {
         let mut out = lay_out_rows("", &self.images.iter().map(row).collect::<Vec<_>>());
         if let Some(count) = self.earlier_edits.filter(|_| offset == 0) {
             let edits = human::count(count, "earlier edit", "earlier edits");
-            out += &format!("{edits} of photos in the album; \0/trash --json lists all\n");
+            out += &format!("{edits} of photos in the album; --json lists all\n");
         }
         Page {
             out,

@@ -159,9 +159,9 @@ fn a_folder_is_one_command() {
     (0..70).for_each(|n| world.image(&format!("folder/{n:02}.bmp"), n));
     home.ok(&["add-image", "folder"]);
     let text = home.ok(&["log", "--limit", "1"]);
-    assert!(text.ends_with("alice added 70 images: 00.bmp, 01.bmp and 68 more\n"), "{text}");
+    assert!(text.ends_with("alice added 70 photos: 00.bmp, 01.bmp and 68 more\n"), "{text}");
     let undone = home.ok(&["undo"]);
-    assert!(undone.starts_with("undid in trip: added 70 images: 00.bmp, 01.bmp and 68 more\n"), "{undone}");
+    assert!(undone.starts_with("undid in trip: added 70 photos: 00.bmp, 01.bmp and 68 more\n"), "{undone}");
     let trash = home.json(&["trash"]);
     let all = trash["images"].as_array().unwrap();
     assert_eq!((all.len(), all.iter().filter(|image| image["removed"].is_string()).count()), (70, 70));

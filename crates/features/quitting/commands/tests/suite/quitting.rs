@@ -36,7 +36,7 @@ fn an_old_receipt_deletes_nothing_and_what_is_set_aside_can_be_added_again_or_de
     alice.ok(&["free-space", "--yes"]);
     assert_eq!(peers.pop().unwrap().end(), 0);
     wait_for_copies(&carol, "trip", 2);
-    assert!(refused(&carol, &["quit-album"], "usage").contains("1 image (lake.bmp) unconfirmed"));
+    assert!(refused(&carol, &["quit-album"], "usage").contains("1 file (lake.bmp) unconfirmed"));
     assert_lake_is_set_aside(&carol.json(&["quit-album", "--yes"]), "trip");
     assert_eq!(files_in(&world.path("carol/blobs")), 0);
 
@@ -72,7 +72,7 @@ fn the_trash_of_the_album_that_a_photo_was_moved_from_does_not_keep_it() {
             alice.ok(&["empty-trash", "--album", "trip", "--yes"]);
         }
         alice.ok(&["delete-album", album]);
-        assert!(refused(&alice, &["quit-album", album], "usage").contains("last known copy of 1 image"));
+        assert!(refused(&alice, &["quit-album", album], "usage").contains("last known copy of 1 file"));
         assert_lake_is_set_aside(&alice.json(&["quit-album", album, "--yes"]), album);
         if !is_emptied {
             alice.ok(&["restore", "lake.bmp", "--album", "trip"]);
@@ -163,13 +163,13 @@ fn the_question_names_the_users_own_originals_and_a_yes_covers_no_others() {
     alice.ok(&["add-image", "hill.bmp"]);
     wait_for("the question to name it", || {
         refused(&alice, &["quit-album"], "usage")
-            .contains("leaves your own 1 image (hill.bmp) to")
+            .contains("leaves your own 1 file (hill.bmp) to")
             .then_some(())
     });
     person.does("yes", "more last copies or originals of yours");
 
     person.types("/quitAlbum\r");
-    person.above("Your own: you added 1 image (hill.bmp)");
+    person.above("Your own: you added 1 file (hill.bmp)");
     person.until("the question", |screen| screen.text(screen.row).ends_with("Type yes:"));
     person.types("yes\r");
     person.above("quit trip and freed");

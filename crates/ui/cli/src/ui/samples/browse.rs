@@ -84,10 +84,12 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         kept_for: vec!["bob".into()],
     };
     let changed = ChangedPhotos {
+        command: "tag".to_owned(),
         done: 2,
         first_name: "sea.jpg".into(),
         undo_in: Some("trip".into()),
         albums: vec![ChangedInAlbum {
+            members: vec!["bob".to_owned()],
             id: HASH.parse().unwrap(),
             name: "trip".into(),
             photos: 2,

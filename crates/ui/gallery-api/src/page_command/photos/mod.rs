@@ -5,6 +5,7 @@
 
 mod parts;
 mod report;
+mod told_dates;
 mod typed;
 
 use super::uncovering::by_editor;

@@ -129,6 +129,8 @@ impl PhotoChange {
             None if command == "purge" => wish.for_whole_trashes(&albums)?,
             None => return Err(refusal("this command needs images".to_owned())),
         };
+        change.report.command = command.to_owned();
+
         if is_dry_run {
             for part in
                 std::mem::take(&mut change.parts).iter().filter(|part| part.purpose == Purpose::Change)
@@ -143,7 +145,7 @@ impl PhotoChange {
 impl Wish<'_> {
     fn for_whole_trashes(&self, albums: &[&Album]) -> Result<PhotoChange> {
         let parts = albums.iter().map(|album| self.part(album, None)).collect::<Result<_>>()?;
-        let albums = albums.iter().map(|album| ChangedInAlbum::new(album, false)).collect();
+        let albums = albums.iter().map(|album| ChangedInAlbum::new(self.node, album, false)).collect();
         Ok(PhotoChange { parts, report: ChangedPhotos { albums, ..ChangedPhotos::default() } })
     }
 
@@ -162,7 +164,7 @@ impl Wish<'_> {
 
             let is_read_only =
                 self.needed_role().is_some_and(|role| rights::require_role(self.node, album, role).is_err());
-            report.albums.push(ChangedInAlbum::new(album, is_read_only));
+            report.albums.push(ChangedInAlbum::new(self.node, album, is_read_only));
             if is_read_only {
                 in_read_only.push((album, views));
                 continue;

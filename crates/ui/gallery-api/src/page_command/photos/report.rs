@@ -11,6 +11,8 @@ use history_commands::purge::purge_images::{PurgeQuestion, PurgedImages};
 
 #[derive(Debug, Clone, Default, Serialize, Deserialize)]
 pub struct ChangedPhotos {
+    /// The page's name for the command.
+    pub command: String,
     /// How many photos were changed in at least one album.
     pub done: u64,
     /// The name of the first of these; empty if there is none.
@@ -46,6 +48,8 @@ pub struct ChangedPhotos {
 pub struct ChangedInAlbum {
     pub id: Hex<AlbumId>,
     pub name: String,
+    /// Its other members, who see the change.
+    pub members: Vec<String>,
     /// How many photos were changed in it.
     pub photos: u64,
     /// Whether it was passed over, because the user's role does not allow the change.
@@ -68,8 +72,17 @@ pub struct FailedPhoto {
 }
 
 impl ChangedInAlbum {
-    pub(super) fn new(album: &Album, is_read_only: bool) -> Self {
-        Self { id: album.id().into(), name: album.name().to_owned(), is_read_only, ..Self::default() }
+    pub(super) fn new(node: &Snapshot, album: &Album, is_read_only: bool) -> Self {
+        let others =
+            album.members().filter(|member| member.role > Role::None && Some(member.user) != node.user());
+        let members = others.map(|member| node.name_of(&member.user)).collect();
+        Self {
+            id: album.id().into(),
+            name: album.name().to_owned(),
+            members,
+            is_read_only,
+            ..Self::default()
+        }
     }
 }
 
@@ -177,6 +190,22 @@ impl ChangedPhotos {
     }
 }
 
+/// What a command has done, as the beginning of a sentence that ends with its photos.
+fn deed_of(command: &str) -> &'static str {
+    match command {
+        "remove" => "removed",
+        "restore" => "restored",
+        "rate" => "changed your stars of",
+        "turn" => "turned",
+        "caption" => "changed the caption of",
+        "tag" | "untag" => "changed the tags of",
+        "name-person" | "unname-person" => "changed who is in",
+        "set-date" => "changed the date of",
+        "set-place" => "changed the place of",
+        _ => "changed",
+    }
+}
+
 impl Show for ChangedPhotos {
     fn keys_for_browser(&self) -> Option<GivenKeys> {
         Some(GivenKeys::of_reply("done first_name albums commands failed last_copies left_in_trash"))
@@ -184,10 +213,13 @@ impl Show for ChangedPhotos {
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let photos = |count: u64| human::count(count, "photo", "photos");
-        let mut out = format!("changed {}\n", photos(self.done));
+        let mut out = format!("{} {}\n", deed_of(&self.command), photos(self.done));
         for album in &self.albums {
-            let outcome =
+            let mut outcome =
                 if album.is_read_only { "you can only look".to_owned() } else { photos(album.photos) };
+            if album.photos > 0 && !album.members.is_empty() {
+                outcome += &format!(", shared with {}", human::list_names(&album.members, 5));
+            }
             out += &format!("  {}: {outcome}\n", shorten(&album.name, IMAGE_NAME_COLUMNS));
         }
 

@@ -2,6 +2,7 @@
 //!
 //! Effects of `InAllAlbums`: part of `remove-image`.
 
+use super::told_dates::ToldDates;
 use albums_commands::notes::own_captions::OwnCaptions;
 use crdt::Found;
 use crdt::story::GoneView;
@@ -31,6 +32,12 @@ pub struct InAllAlbums {
     command: String,
     fields: PageFields,
     which: ImageChoice,
+}
+
+/// What the user has to agree to first.
+struct Questions {
+    own_captions: OwnCaptions,
+    told_dates: ToldDates,
 }
 
 impl InAllAlbums {
@@ -67,9 +74,10 @@ impl InAllAlbums {
     ) -> Result<Reply> {
         let (album, typed) = (Some(ALL_ALBUMS.into()), self.clone());
         let meant = Meant::by(node, album.clone()).await?;
-        let (photos, fields, own_captions) =
+        let (photos, fields, questions) =
             meant.read(node, move |shelf| typed.into_page_fields(shelf)).await?;
-        own_captions.ask()?;
+        questions.own_captions.ask()?;
+        questions.told_dates.ask()?;
 
         let mut asked = Request::from(self.clone());
         let runner = Runner { carry_out, node, progress_sender, agreed: agreed.clone() };
@@ -91,7 +99,7 @@ impl InAllAlbums {
         change.work(&runner).await.map_err(ask_for_whole)
     }
 
-    fn into_page_fields(self, shelf: &Shelf<'_>) -> Result<(Vec<PageImage>, PageFields, OwnCaptions)> {
+    fn into_page_fields(self, shelf: &Shelf<'_>) -> Result<(Vec<PageImage>, PageFields, Questions)> {
         let Self { command, mut fields, which } = self;
         let found = if command == "restore" {
             let (found, removals) = find_removed_photos(shelf, &which)?;
@@ -110,7 +118,9 @@ impl InAllAlbums {
         let caption = fields.0.get("words").and_then(|words| words[0].as_str());
         let own_captions =
             caption.map(|caption| OwnCaptions::among(shelf, views.clone(), caption)).unwrap_or_default();
-        Ok((views.map(page_image).collect(), fields, own_captions))
+        let is_shift = fields.0.get("shift").is_some_and(Value::is_string);
+        let told_dates = if is_shift { ToldDates::among(shelf, views.clone()) } else { ToldDates::default() };
+        Ok((views.map(page_image).collect(), fields, Questions { own_captions, told_dates }))
     }
 }
 

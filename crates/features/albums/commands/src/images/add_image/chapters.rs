@@ -24,13 +24,40 @@ pub(super) fn by_folder(sources: &Sources, files: &[ToldFile], depth: usize) -> 
             folders.entry(folder).or_default().push(file.hash);
         }
     }
-    folders
+
+    // A folder without subfolders is a chapter itself.
+    if folders.is_empty() && depth > 0 { by_folder(sources, files, 0) } else { folders }
 }
 
-/// New chapters come last, in the order of their names. What members have arranged stays, as with all else that an import brings.
-pub(super) fn plan(node: &Snapshot, album: &Album, folders: FolderChapters) -> Result<Vec<Note>> {
-    let mut folders = Vec::from_iter(folders);
+/// Numbered folders are in their owner's order. Others, such as April and March, go by the date of their first photo.
+fn sort_folders(folders: &mut [(String, Vec<BlobHash>)], new_facts: &[Fact]) {
     folders.sort_by(|(one, _), (other, _)| compare_names(one, other));
+    if folders.iter().all(|(name, _)| name.starts_with(|first: char| first.is_ascii_digit())) {
+        return;
+    }
+
+    let dates: BTreeMap<BlobHash, &str> = new_facts
+        .iter()
+        .filter_map(|fact| match fact {
+            Fact::Image(image) => Some((image.hash, image.taken.as_deref()?)),
+            _ => None,
+        })
+        .collect();
+    folders.sort_by_cached_key(|(_, files)| {
+        let first_date = files.iter().filter_map(|file| dates.get(file).copied()).min();
+        (first_date.is_none(), first_date)
+    });
+}
+
+/// New chapters come last. What members have arranged stays, as with all else that an import brings.
+pub(super) fn plan(
+    node: &Snapshot,
+    album: &Album,
+    folders: FolderChapters,
+    new_facts: &[Fact],
+) -> Result<Vec<Note>> {
+    let mut folders = Vec::from_iter(folders);
+    sort_folders(&mut folders, new_facts);
 
     let pen = node::timeline::new_pen(node);
     let mut chapters = if folders.is_empty() { Vec::new() } else { album.chapters() };

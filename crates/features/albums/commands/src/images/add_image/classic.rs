@@ -224,7 +224,10 @@ impl Command for AddClassics {
             } else {
                 commands_core::entrances::announcements::Publication::following(node, album)
             };
-            let (album, photos) = (album.name().to_owned(), PhotoCount::of_originals(&added));
+            let (album, photos) = (
+                album.name().to_owned(),
+                PhotoCount::of_originals(added.iter().map(|entry| entry.version_of.is_some())),
+            );
             Ok::<_, Failure>(AddedImages { album, added, photos, already, seen_by, ..AddedImages::default() })
         };
         let reply = call.node.with(read_entries).await??;
@@ -287,7 +290,7 @@ impl AddClassics {
             let new = added.next_if(|image| image.hash == entry.hash);
             let known = if new.is_none() { Some(already.next()?) } else { None };
             let (added, already) = (Vec::from_iter(new), known.into_iter().collect());
-            let photos = PhotoCount::of_originals(&added);
+            let photos = PhotoCount::of_originals(added.iter().map(|entry| entry.version_of.is_some()));
             Some(AddedImages { album: album.clone(), added, photos, already, ..AddedImages::default() })
         });
         replies.collect()

@@ -581,7 +581,8 @@ impl AddedImages {
 
             entries.extend(renewal.facts);
             entries.extend(facts);
-            entries.extend(chapters::plan(node, album, chapters)?.into_iter().map(Fact::Note));
+            let chapter_notes = chapters::plan(node, album, chapters, &entries)?;
+            entries.extend(chapter_notes.into_iter().map(Fact::Note));
             crdt::overruled::mark_as_imported(&mut entries, clock_ms());
             Ok(((outcome, files, counts, lost), id, Wish::draft(entries, renewal.removes)))
         };

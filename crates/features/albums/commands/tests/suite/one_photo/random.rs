@@ -307,7 +307,10 @@ impl<'a> Game<'a> {
     /// Syncs, and compares all computers with the model.
     fn settle(&mut self, changed_on: &str) {
         for computer in [changed_on].into_iter().chain(COMPUTERS.map(|(computer, _)| computer)) {
-            says(&self.world.home(computer), "sync --all-albums --timeout 60s");
+            let user = if computer == "bob" { "bob" } else { "alice" };
+            for album in List::of_user(&self.albums, user).albums {
+                says(&self.world.home(computer), &format!("sync --album {} --timeout 60s", album.name));
+            }
         }
 
         for album in &self.albums {
@@ -326,7 +329,7 @@ impl<'a> Game<'a> {
         let all = List::of_user(&self.albums, user);
         check_list(&home, &all, "--all-albums", user);
 
-        let cards = json(&home, "list");
+        let (cards, trashes) = (json(&home, "list"), json(&home, "trash --all-albums"));
         for album in &all.albums {
             let (list, flag) = (List { albums: vec![album] }, format!("--album {}", album.name));
             let listed = check_list(&home, &list, &flag, user);
@@ -341,9 +344,15 @@ impl<'a> Game<'a> {
             let card =
                 cards["albums"].as_array().unwrap().iter().find(|card| card["name"] == album.name).unwrap();
             assert_eq!(card["photos"], album.shown().count(), "{flag}");
-            assert_eq!(json(&home, &format!("trash {flag}"))["photos"], list.trashed().len(), "{flag}");
+            let trash = &trashes["albums"]
+                .as_array()
+                .unwrap()
+                .iter()
+                .find(|trash| trash["name"] == album.name)
+                .unwrap();
+            assert_eq!(trash["removed"], list.trashed().len(), "{flag}");
         }
-        assert_eq!(json(&home, "trash --all-albums")["removed"], all.trashed().len());
+        assert_eq!(trashes["removed"], all.trashed().len());
     }
 
     /// Reads the bytes of a home, so that it also finds what no command would show.

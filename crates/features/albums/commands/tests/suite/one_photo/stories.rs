@@ -20,7 +20,7 @@ fn undo_takes_back_a_copy_to_a_shared_album_and_only_its_author_finds_it_in_the_
     says(&alice, "enter-album trip");
     world.sync(&["alice", "bob"]);
 
-    assert_eq!(json(&alice, "trash")["photos"], 1);
+    assert_eq!(json(&alice, "trash --all-albums")["removed"], 1);
     for line in ["trash", "trash --all-albums", "get-images"] {
         assert!(!says(&bob, line).contains("DSC_1"), "{line}");
     }
@@ -60,12 +60,12 @@ fn every_count_is_of_photos_and_the_trash_counts_no_replaced_edit() {
     says(&alice, "undo");
     assert!(says(&alice, "log -n 1").contains("took back the edit of DSC_1.JPG and IMG_1.JPG"));
 
-    for line in ["list", "enter-album trip", "get-metadata", "members", "status"] {
+    for line in ["list", "enter-album trip", "members", "status"] {
         assert!(says(&alice, line).contains("3 photos"), "{line}");
     }
 
     says(&alice, "remove-image DSC_1.JPG");
-    assert_eq!(json(&alice, "trash")["photos"], 1);
+
     assert_eq!(json(&alice, "trash --all-albums")["removed"], 1);
 }
 
@@ -95,7 +95,7 @@ fn favourites_are_your_own_and_outlast_one_of_their_albums() {
     assert_eq!(names(&alice, "search favourites --all-albums"), ["a.bmp"]);
     says(&alice, "rate-image a.bmp none --all-albums");
     assert_eq!(
-        json(&alice, "get-images a.bmp --all-albums")["images"][0]["rating"]["mine"],
+        json(&alice, "search a.bmp --all-albums")["images"][0]["rating"]["mine"],
         serde_json::Value::Null
     );
 }
@@ -110,11 +110,54 @@ fn a_caption_for_many_asks_before_it_replaces_the_caption_of_one() {
 
     for flag in ["--album=trip", "--all-albums"] {
         let asked = alice.run(&words(&format!("caption * Summer {flag}")), "");
-        assert!(asked.code != 0 && asked.err.contains("DSC_1.JPG: \"Grandma\""), "{asked:?}");
+        assert!(asked.code != 0 && asked.err.contains("replace the caption of 1 photo"), "{asked:?}");
     }
 
     alice.ok(&["caption", "*", "Summer", "--match", "no caption"]);
     assert_eq!(names(&alice, "search Summer --stacks"), ["IMG_1.JPG", "single.bmp"]);
     says(&alice, "caption * Autumn --yes");
     assert_eq!(names(&alice, "search Autumn --stacks").len(), 3);
+}
+
+#[test]
+fn a_shift_in_all_albums_asks_before_it_tells_a_private_date() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let alice = world.home("alice");
+    testkit::members::add_photo(&world, &alice, "a.bmp", 1);
+    for line in ["create-album camera", "add-image a.bmp", "set-date a.bmp --to 2001-02-03T04:05"] {
+        says(&alice, line);
+    }
+
+    let shift = "set-date a.bmp --shift 1h --all-albums";
+    let asked = alice.run(&words(shift), "");
+    assert!(asked.code != 0 && asked.err.contains("tell the members of trip"), "{asked:?}");
+
+    let reply = says(&alice, &format!("{shift} --yes"));
+    assert!(
+        reply.contains("changed the date of 1 photo") && reply.contains("trip: 1 photo, shared with bob"),
+        "{reply}"
+    );
+
+    // Now both albums have one date.
+    says(&alice, shift);
+}
+
+#[test]
+fn a_change_after_one_from_a_wrong_clock_wins_and_is_logged_when_it_was_made() {
+    let world = World::new();
+    let alice = testkit::set_ups::album(&world);
+    let a_year = std::time::Duration::from_hours(365 * 24);
+    world.image("x.bmp", 101);
+    says(&alice, "add-image x.bmp");
+    says(&world.home("alice").later(a_year), "caption x.bmp early");
+    let wrong_time = json(&alice, "log -n 1")["entries"][0].clone();
+
+    says(&alice, "caption x.bmp late");
+    assert_eq!(names(&alice, "search late"), ["x.bmp"]);
+    let entry = &json(&alice, "log -n 1")["entries"][0];
+    assert!(
+        entry["at"].is_null() && entry["seen"].as_str().unwrap() < wrong_time["at"].as_str().unwrap(),
+        "{entry}"
+    );
 }

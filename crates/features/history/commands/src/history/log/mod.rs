@@ -10,7 +10,7 @@ use crdt::history;
 
 use self::graph::{CausalGraph, NodeLabel};
 use crate::history::last_change::undoable_by_user;
-use commands_core::changes::arrivals::{fill_arrival_times, time_text};
+use commands_core::changes::arrivals::{fill_times, time_text};
 use commands_core::changes::effects::{LogEntry, effects_text, inherited_text, merge_text};
 use commands_core::changes::history_reader::{HistoryReader, find_past_image};
 use commands_core::changes::overruled::OverruledWork;
@@ -181,9 +181,8 @@ impl Log {
             node.read_snapshot(move |node| self.read_history(album_label.as_deref(), node)).await??;
         summaries::store(node, read.album, std::mem::take(&mut read.new_summaries)).await?;
 
-        let entries_without_time = read.history.entries.iter_mut().filter(|entry| entry.at.is_none());
-        let arrival_times = entries_without_time.map(|entry| (&entry.id, &mut entry.seen)).collect();
-        fill_arrival_times(node, read.album, arrival_times).await?;
+        let times = read.history.entries.iter_mut().map(|entry| (&entry.id, &mut entry.at, &mut entry.seen));
+        fill_times(node, read.album, times.collect()).await?;
         Ok(read)
     }
 

@@ -16,7 +16,7 @@ use crdt::note::{Field, NoteStanding};
 use crdt::story::{Scene, SceneAct};
 
 use crate::history::get_or_set::{Actor, list_actors};
-use commands_core::changes::arrivals::fill_arrival_times;
+use commands_core::changes::arrivals::fill_times;
 use commands_core::changes::carried::CarriedBy;
 use commands_core::changes::history_reader::{HistoryReader, dot_of_fact, find_past_image};
 use commands_core::changes::purged::with_later_purges;
@@ -157,9 +157,8 @@ impl Why {
     async fn read(self, album_label: Option<AlbumLabel>, node: &Handle) -> Result<(AlbumId, Story)> {
         let (album_id, mut story) =
             node.read_snapshot(move |node| self.read_story(album_label.as_deref(), node)).await??;
-        let events_without_time = story.events.iter_mut().filter(|event| event.at.is_none());
-        let arrivals = events_without_time.map(|event| (&event.header, &mut event.seen)).collect();
-        fill_arrival_times(node, album_id, arrivals).await?;
+        let times = story.events.iter_mut().map(|event| (&event.header, &mut event.at, &mut event.seen));
+        fill_times(node, album_id, times.collect()).await?;
         Ok((album_id, story))
     }
 

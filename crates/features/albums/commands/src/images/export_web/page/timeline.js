@@ -216,7 +216,7 @@ const exportedTimeline = (() => {
     // A book begins with the oldest photo.
     const images = chapters.size > 0 ? album.images : [...album.images].reverse();
     const photos = images.map(({ large, small, ratio, caption }) => ({ source: large || small ? `index_files/${large ?? small}` : "data:,", ratio, caption }));
-    document.body.append(Reflect.get(window, "bookElement")(album, album.chapters ?? [], photos, "lazy"));
+    document.body.append(Reflect.get(window, "bookElement")(album, album.chapters ?? [], photos, "lazy", t("More photos")));
   }
 
   if (album.images.length <= BOOK_READY_MAX) addBook();
