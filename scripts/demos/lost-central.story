@@ -31,4 +31,4 @@ written in a tunnel
 demo > /restart central
 alice > /addUser carol
 carol > /enterAlbum garden
-3 images
+3 photos

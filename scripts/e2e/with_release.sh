@@ -50,6 +50,39 @@ notes() {
   held "with captions, tags, comments, dates, places, turns and names the digests are equal"
 }
 
+# arrangement: the old program knows no chapters. It is the only way from one new program to another.
+arrangement() {
+  local user
+  say "two members run the new program, and one between them the old one"
+  new central_up
+  new join_world erin
+  old join_world fred
+  new join_world gina
+  new does erin create-album trip
+  for user in fred gina; do new does erin add-user "$user"; done
+  old does fred enter-album trip
+  new does gina enter-album trip
+  meet new erin new gina
+  down gina
+
+  new does erin add-image "$(picture a.bmp 1 1 1)" "$(picture b.bmp 2 2 2)" "$(picture c.bmp 3 3 3)"
+  new does erin chapter Sea b.bmp c.bmp --text "Two weeks"
+  new does erin arrange c.bmp --first
+  meet new erin old fred
+  old does fred rate-image c.bmp 4
+  meet new erin old fred
+  old as fred held | grep -q '"held":\[\]' || fail "the old program holds the arrangement"
+  down erin
+
+  new up gina
+  meet old fred new gina
+  new as gina get-images | grep -q '"c.bmp".*"b.bmp".*"a.bmp"' || fail "the order has not arrived"
+  new as gina chapter | grep -q '"Two weeks"' || fail "the chapter has not arrived"
+  held "the old program stays in sync with an arranged album, and passes the arrangement on"
+  for user in fred gina central; do down "$user"; done
+  rm -r "$WORLD/central"
+}
+
 # shown_edit USER_OF_THE_NEW_PROGRAM USER_OF_THE_OLD
 shown_edit() {
   new does "$1" filter picture-00001.jpg auto+saturation:9+warmth:9+shadows:9+highlights:-9 --as better.jpg
@@ -395,6 +428,7 @@ while_off() {
 
 # Each is larger than a chunk.
 python3 scripts/lib/small_jpegs.py "$WORLD/photos" 2 2000 1500
+arrangement
 share old alice new bob
 share new carol old dave
 while_off old new old

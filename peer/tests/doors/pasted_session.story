@@ -165,9 +165,9 @@ alice@trip (2 peers) > /log --limit 1
 there is more; --offset 1 shows it
 Next: /more
 alice@trip (2 peers) > /members
-alice  owner        online  16 images  since 2027-01-04
-bob    contributor  online   2 images  added by alice 2027-01-04
-carol  contributor  online   0 images  added by alice 2027-01-04
+alice  owner        online  16 photos  since 2027-01-04
+bob    contributor  online   1 photo  added by alice 2027-01-04
+carol  contributor  online   0 photos  added by alice 2027-01-04
 carol is online
 bob@trip (2 peers) > /info canyon-wren.webp
 canyon-wren.webp  in trip

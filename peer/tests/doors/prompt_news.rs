@@ -166,7 +166,7 @@ fn catching_up_takes_a_line_for_the_member_and_the_last_chat_lines() {
     let mut lines = lines_after(&alice, "/help lists the commands");
     lines.retain(|line| line != "bob is online");
     let expected = [
-        "bob added 40 images, rated 40 images and sent 40 chat lines",
+        "bob added 40 photos, gave 40 ratings and sent 40 chat lines",
         "bob: remark 37",
         "bob: remark 38",
         "bob: remark 39",
@@ -191,7 +191,7 @@ fn going_online_takes_few_lines_whatever_has_happened() {
 
     let lines = lines_after(&alice, "> /online");
     assert!(
-        lines.iter().any(|line| line.contains("came  bob added 20 images, rated 20 images")),
+        lines.iter().any(|line| line.contains("came  bob added 20 photos, gave 20 ratings")),
         "{lines:#?}"
     );
     assert!(lines.len() <= 15, "{lines:#?}");

@@ -7,7 +7,7 @@ use crate::world::output::Capture as _;
 use crate::world::terminal::Person;
 use crate::world::{Up, World, wait_for};
 
-const UNSENT: &str = "trip: nobody else is known to have 2 images of yours yet";
+const UNSENT: &str = "trip: nobody else is known to have 2 files of yours yet";
 
 /// Alice and Bob in one album, with two pictures that are not added yet.
 fn two_members(world: &World) -> (Up, Up) {

@@ -207,7 +207,7 @@ mod tests {
         let report = HomeReport { images: 1, ops: 1, settings: 1, ..HomeReport::default() };
 
         let out = CheckedHome::from(report).page(Paint::Plain, None).out;
-        assert!(out.starts_with("checked 1 image ("), "{out}");
+        assert!(out.starts_with("checked 1 file ("), "{out}");
         assert!(out.ends_with("), 1 edit, 1 setting\n"), "{out}");
     }
 }

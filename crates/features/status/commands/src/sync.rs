@@ -662,7 +662,7 @@ mod tests {
         report.to_send = Some(Amount { images: 2, bytes: 4_100_000 });
 
         let alone = report.page(Paint::Plain, None).out;
-        assert!(alone.contains("no other computer is known to have 2 images, 4.1 MB"), "{alone}");
+        assert!(alone.contains("no other computer is known to have 2 files, 4.1 MB"), "{alone}");
         assert!(!alone.contains("keep calotype running"), "{alone}");
 
         report.compared.push("bob".into());

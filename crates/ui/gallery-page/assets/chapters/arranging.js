@@ -52,7 +52,7 @@ function dragOfPhotos(api, { grid, choice }, images) {
   /** A row may end before the screen does. @type {(x: number, y: number) => Element | null} */
   function lastTileBefore(x, y) {
     const isBefore = (/** @type {DOMRect} */ { top, bottom, right }) => top <= y && y <= bottom && right <= x;
-    return [...grid.element.querySelectorAll(".tile")].findLast((tile) => isBefore(tile.getBoundingClientRect())) ?? null;
+    return [...grid.element.querySelectorAll(".tile")].filter((tile) => isBefore(tile.getBoundingClientRect())).pop() ?? null;
   }
 
   /** @type {(x: number, y: number) => typeof target} */

@@ -105,13 +105,14 @@ test("a turn and a date go to every album with one Undo, and a caption stays in 
   await inBoth("taken").toEqual(Array(2).fill(expect.stringMatching(/^1974-08-17/)));
 
   await press(page, "Details");
-  await page.getByRole("textbox", { name: "Caption" }).fill("For me alone");
+  await expect(page.getByText(/This goes into .*Family/).first()).toBeVisible();
+  await page.getByRole("textbox", { name: "Caption" }).fill("In both");
   await page.keyboard.press("Enter");
-  await expect.poll(async () => (await info(camera)).caption).toBe("For me alone");
-  expect((await info(family)).caption).toBeFalsy();
+  await inBoth("caption").toEqual(["In both", "In both"]);
 
   await family.run(user, "caption", "a.jpg", "For all of us");
-  await expect(page.getByRole("region", { name: "Comments in Family" })).toContainText("Caption there: For all of us · Public");
+  await page.getByRole("textbox", { name: "Caption" }).blur();
+  await expect(page.getByRole("textbox", { name: "Caption" })).toHaveValue("For all of us");
 });
 
 test("the viewer in Photos shows a member's correction, and the next one starts from it", async ({ library, bob, page, open }) => {

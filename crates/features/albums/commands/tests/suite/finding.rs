@@ -67,7 +67,7 @@ fn images_are_found_by_what_people_remember() {
     let page = alice.json(&["get-images", "--name", "*.jpg", "--limit", "1", "--offset", "1"]);
     assert_eq!((&page["total"], &page["offset"], &page["in_album"]), (&3.into(), &1.into(), &6.into()));
     let run = alice.run(&["get-images", "--limit", "2"], "");
-    assert_eq!(run.err, "images 1 to 2 of 6; --offset 2 shows the next ones\n");
+    assert_eq!(run.err, "files 1 to 2 of 6; --offset 2 shows the next ones\n");
     assert_eq!(alice.run(&["get-images"], "").err, "");
     let run = alice.run(&[], "/getImages --limit 1 --sort name\n/more\n");
     assert_eq!(run.code, 2, "{run:?}");
@@ -209,18 +209,18 @@ fn who_comes_back_is_told_what_happened_and_reads_a_page_at_a_time() {
     assert_eq!(alice.run(&[], "/chat -n 1\n").out.matches("since you left").count(), 0);
 
     let mut person = Person::sit(&world, "alice");
-    person.above("bob added 48 images, rated 2 images and sent 1 chat line");
+    person.above("bob added 48 photos, gave 2 ratings and sent 1 chat line");
     person.above("bob: where are you?");
     person.line("");
     person.types("/getImages --sort name\r");
-    person.above("images 1 to 36 of 50; --offset 36 shows the next ones");
+    person.above("photos 1 to 36 of 50; --offset 36 shows the next ones");
     person.line("");
     person.until("the page", |screen| screen.has("035.jpg") && !screen.has("036.jpg"));
     person.types("/rateImage 000.jpg 3\r");
     person.above("rated 000.jpg 3");
     person.line("");
     person.types("/more\r");
-    person.above("images 37 to 50 of 50");
+    person.above("photos 37 to 50 of 50");
     person.until("the rest", |screen| screen.has("036.jpg") && screen.has("049.jpg"));
     person.line("");
     person.types("/more\r");

@@ -116,7 +116,7 @@ fn images_of_others_are_not_removed_with_ones_own() {
     add(&world, &bob, "his.bmp", 2);
     world.sync(&["alice", "bob"]);
     let run = bob.run(&["remove-image", "*"], "");
-    assert!(run.code == 5 && run.err.contains("1 of these 2 images were added by other members"), "{run:?}");
+    assert!(run.code == 5 && run.err.contains("1 of these 2 files were added by other members"), "{run:?}");
     bob.ok(&["remove-image", "*", "--by", "bob"]);
     assert_eq!(bob.names(), ["hers.bmp"]);
 
@@ -170,7 +170,7 @@ fn an_export_goes_on_where_it_was() {
         assert!(listed.lines().any(|name| name == new[0]), "{listed}");
     }
     assert_eq!(home.run(&["export", "--zip", "trip.zip"], "").code, 1, "it is there");
-    assert_eq!(home.run(&["export", "out", "--zip", "other.zip"], "").code, 2);
+    assert_eq!(home.run(&["export", "out", "--zip", "other.zip"], "").code, 4, "no photo has that name");
 }
 
 /// Bytes that rotted on alice's disk come from bob while she exports.

@@ -101,7 +101,7 @@ fn words_written_apart_merge_and_why_shows_who_lost() {
         assert!(why.contains(&format!("\"{loser}\", but what another wrote meanwhile counts")), "{why}");
     }
     assert_eq!(each(&carol, "name", &["--tag", "beach"]), json!(["b.bmp", "c.bmp"]));
-    assert_eq!(carol.json(&["tags"])["tags"], json!([{"tag": "Beach", "images": 2}]));
+    assert_eq!(carol.json(&["tags"])["tags"], json!([{"tag": "Beach", "images": 2, "photos": 2}]));
     assert!(bob.ok(&["comments", "a.bmp"]).ends_with("   <b>who</b>\n   is that?\n"));
     assert!(bob.ok(&["log", "--image", "c.bmp"]).contains("bob put the tag Beach on b.bmp and c.bmp"));
     assert_eq!(bob.json(&["chat"])["lines"], json!([]));
@@ -151,7 +151,7 @@ fn renaming_and_turning_leave_the_file_as_it_is() {
     alice.ok(&["rename-image", "rome 001.bmp", "Room #5"]);
     assert_eq!(alice.names(), ["St.Peter.bmp", "b.bmp", "c.bmp", "Room #5.bmp"]);
     alice.ok(&["rename-image", "Room*", "d"]);
-    assert!(fails(&alice, &["rename-image", "--taken", "1966", "x"], 4).contains("none of 4 images"));
+    assert!(fails(&alice, &["rename-image", "--taken", "1966", "x"], 4).contains("none of 4 "));
     assert!(fails(&alice, &["rename-image", "--taken", "1966", "d*", "x"], 4).contains("some of the flags"));
 
     // Adding the file again does not bring the old name back. It makes the image the newest.

@@ -40,9 +40,8 @@ fn people_see_twins_once_with_what_both_wrote() {
     let page = alice.run(&["get-images", "--offset", "1", "-n", "1"], "");
     assert!(page.out.starts_with("y.bmp") && page.err.contains("2 to 2 of 2"), "{page:?}");
     assert!(says("list").contains("2 photos"));
-    for line in ["enter-album trip", "get-metadata"] {
-        assert!(says(line).contains("2 images"), "{line}: {}", says(line));
-    }
+    assert!(says("enter-album trip").contains("2 photos"));
+    assert!(says("get-metadata").contains("2 files"));
     assert!(says("timeline").ends_with("none    2\n"));
     assert_eq!(alice.json(&["tags"])["tags"][1]["images"], 1);
     assert_eq!(alice.json(&["list"])["albums"][0]["images"], 3);

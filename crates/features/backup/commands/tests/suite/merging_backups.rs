@@ -238,7 +238,7 @@ fn recover_and_status_name_a_thiefs_purge_that_can_still_be_cancelled() {
 
     let desk = world.home("desk");
     let recovered = desk.run(&[&RECOVER[..], &["--vault", "shelf"]].concat(), "");
-    assert!(recovered.err.contains("alice purged 1 photo in trip"), "{recovered:?}");
+    assert!(recovered.err.contains("alice purged 1 file in trip"), "{recovered:?}");
     assert!(desk.ok(&["status"]).contains("purges --call-back"));
 
     let status = desk.json(&["status"]);

@@ -115,8 +115,10 @@ fn folders_become_chapters_by_date_unless_they_are_numbered() {
     let _peers = world.trip(&["alice"]);
     let alice = world.home("alice");
     let photos = [
-        ("year/April/IMG_20240401_120000.bmp", 1), ("year/March/IMG_20240301_120000.bmp", 2),
-        ("book/1 End/IMG_20241201_120000.bmp", 3), ("book/2 Start/IMG_20240101_120000.bmp", 4),
+        ("year/April/IMG_20240401_120000.bmp", 1),
+        ("year/March/IMG_20240301_120000.bmp", 2),
+        ("book/1 End/IMG_20241201_120000.bmp", 3),
+        ("book/2 Start/IMG_20240101_120000.bmp", 4),
         ("Alone/a.bmp", 5),
     ];
     for (path, seed) in photos {
@@ -128,7 +130,8 @@ fn folders_become_chapters_by_date_unless_they_are_numbered() {
     }
 
     let list = run(&alice, "chapter");
-    let titles: Vec<_> = list["chapters"].as_array().unwrap().iter().map(|chapter| &chapter["title"]).collect();
+    let titles: Vec<_> =
+        list["chapters"].as_array().unwrap().iter().map(|chapter| &chapter["title"]).collect();
     assert_eq!(titles, ["March", "April", "1 End", "2 Start", "Alone"]);
 }
 

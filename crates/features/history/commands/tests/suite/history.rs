@@ -113,7 +113,7 @@ fn what_was_removed_comes_back() {
     let page = home.run(&["trash", "--limit", "1"], "");
     assert!(
         page.out.starts_with("b.bmp")
-            && page.err.starts_with("images 1 to 1 of 2; --offset 1 shows the next ones\n")
+            && page.err.starts_with("lines 1 to 1 of 2; --offset 1 shows the next ones\n")
     );
     let page = home.json(&["trash", "--offset", "1"]);
     assert_eq!(names(&page, "images"), ["a.bmp"]);

@@ -178,7 +178,7 @@ fn a_purge_asks_once_and_deletes_only_what_the_question_listed() {
         answer(&|| drop(home.ok(&["add-image", "b.bmp"])), "yes\r", "changed while you were asked"),
         2
     );
-    assert_eq!(answer(&|| {}, "Yes\r", "purged 2 images"), 0);
+    assert_eq!(answer(&|| {}, "Yes\r", "purged 2 files"), 0);
     assert_eq!(blob_count(&world, "alice"), 0);
 }
 

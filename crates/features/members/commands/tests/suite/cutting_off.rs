@@ -79,10 +79,10 @@ fn a_person_fetches_the_last_copies_before_the_removal_or_gives_it_up() {
 
     let mut person = remove();
     person.above("except at bob: lake.bmp and old.bmp");
-    answer(&mut person, "Fetch and pin 1 image", "\x03");
+    answer(&mut person, "Fetch and pin 1 file", "\x03");
     assert_eq!(person.ends(), 130);
     let mut person = remove();
-    answer(&mut person, "Fetch and pin 1 image", "n\r");
+    answer(&mut person, "Fetch and pin 1 file", "n\r");
     answer(&mut person, "Go on without them?", "\r");
     assert_eq!((person.ends(), alice.digest()), (130, digest));
 
@@ -90,7 +90,7 @@ fn a_person_fetches_the_last_copies_before_the_removal_or_gives_it_up() {
     world.sync(&["alice", "bob"]);
     wait_for_copies(&alice, &[2, 1, 1]);
     let mut person = remove();
-    answer(&mut person, "Fetch and pin 2 images", "\r");
+    answer(&mut person, "Fetch and pin 2 files", "\r");
     let (said, code) = person.last();
     assert!(code == 0 && said.contains("no longer a member") && !said.contains("warning"), "{said}");
     assert_has_lake(&world);
@@ -110,10 +110,10 @@ fn a_revocation_fetches_what_it_can_and_names_the_rest() {
     let revoke = alice.command(&["revoke-device", "laptop", "--password-file", "pw", "--json"]);
     let mut person = Person::start(&revoke, 120, 40);
     answer(&mut person, "Revoke laptop?", "yes\r");
-    answer(&mut person, "Fetch and pin 1 image", "y\r");
+    answer(&mut person, "Fetch and pin 1 file", "y\r");
     answer(&mut person, "Go on without them?", "yes\r");
     let (said, code) = person.last();
     assert!(code == 0 && said.contains(r#""last_copies":["old.bmp"]"#), "{said}");
-    assert!(said.contains("warning: no copy of 1 image is known except at laptop: old.bmp"), "{said}");
+    assert!(said.contains("warning: no copy of 1 file is known except at laptop: old.bmp"), "{said}");
     assert_has_lake(&world);
 }

@@ -131,10 +131,10 @@ fn the_words_and_the_vault_give_all_back_if_the_vault_is_read_after_revoking() {
     let desk = revoke_against_old_copy(&world);
     let recovered = printed(&desk, &recover_from("shelf"));
     assert!(
-        recovered.contains("on hold in trip: 18 changes of a revoked computer, with 3 photos"),
+        recovered.contains("on hold in trip: 18 changes of a revoked computer, with 3 files"),
         "{recovered}"
     );
-    assert!(printed(&desk, &["get-images"]).contains("3 images on hold"));
+    assert!(printed(&desk, &["get-images"]).contains("3 files on hold"));
     assert!(printed(&desk, &["status"]).contains("not show"));
 
     let listed = printed(&desk, &["held"]);

@@ -116,7 +116,7 @@ fn a_change_keeps_the_address_and_what_it_does_not_name() {
 
     let widened = alice.run(&["published", "--change", &id, "--all-photos", "--forever"], "").err;
     assert!(
-        widened.contains("now get more: 2 more images; all that is added in future; more time"),
+        widened.contains("now get more: 2 more photos; all that is added in future; more time"),
         "{widened}"
     );
     assert!(marks(&alice)[0]["is_selection"].is_null());
@@ -125,7 +125,7 @@ fn a_change_keeps_the_address_and_what_it_does_not_name() {
     rename("space", "away");
     assert_fails(&alice, &["published", "--change", &id, "--password-file", "pw"], "not there");
     let behind = alice.run(&["published", "--change", &id, "--tag", "best"], "");
-    assert!(behind.code != 0 && behind.err.contains("still to be deleted: 1 image"), "{}", behind.err);
+    assert!(behind.code != 0 && behind.err.contains("still to be deleted: 1 photo"), "{}", behind.err);
     rename("away", "space");
 
     let old_pieces = pieces(&world);

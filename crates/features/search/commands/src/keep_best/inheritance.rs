@@ -6,6 +6,7 @@ use crdt::note::{self, Field, Note};
 use crdt::{Draft, ImageView};
 use node::stacks::PhotoPeople;
 use search_index::duplicates::area_in_copy;
+use search_index::index::{self, Kind};
 
 use albums_commands::copying::words::fitting;
 use commands_core::outsiders::{WAITING_TAG, waiting_tags};
@@ -44,6 +45,20 @@ impl Gain {
     }
 }
 
+/// The latitude and the longitude that some files state themselves.
+pub(super) struct FilePlaces(BTreeMap<BlobHash, (f64, f64)>);
+
+impl FilePlaces {
+    pub(super) async fn read(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Result<Self> {
+        index::update_files(node, album, Kind::Camera, files.clone()).await?;
+        let index = index::of(node);
+        let rows = blocking(move || index.cameras.get(&files)).await;
+        Ok(Self(
+            rows.into_iter().flatten().filter_map(|row| Some((row.file, row.value?.position?))).collect(),
+        ))
+    }
+}
+
 pub(super) struct Inheritance<'a> {
     pub(super) node: &'a Snapshot,
     pub(super) album: &'a Album,
@@ -52,6 +67,7 @@ pub(super) struct Inheritance<'a> {
     /// Those that go, the best first.
     pub(super) copies: &'a [ImageView],
 
+    pub(super) places: &'a FilePlaces,
     pub(super) now: u64,
 }
 
@@ -67,7 +83,7 @@ impl Inheritance<'_> {
         let notes = [
             (Gain::Caption, Vec::from_iter(self.caption())),
             (Gain::Date, Vec::from_iter(self.date())),
-            (Gain::Place, Vec::from_iter(self.lacking(Field::Place))),
+            (Gain::Place, Vec::from_iter(self.lacking(Field::Place).or_else(|| self.place_of_a_file()))),
             (Gain::Tags, self.tags()),
             (Gain::People, self.people()),
             (Gain::Comments, self.comments()),
@@ -120,6 +136,13 @@ impl Inheritance<'_> {
         let noted = |file: &BlobHash| self.album.noted(file, field);
         let value = self.other_files().find_map(noted).filter(|_| noted(&self.file()).is_none())?;
         Some(self.note(field, value.to_owned()))
+    }
+
+    /// The place that the file of a copy states, if the heir has none at all.
+    fn place_of_a_file(&self) -> Option<Note> {
+        let has_place = self.places.0.contains_key(&self.file()) || self.album.place(&self.file()).is_some();
+        let position = self.other_files().find_map(|file| self.places.0.get(file)).filter(|_| !has_place)?;
+        Some(self.note(Field::Place, note::place(*position)))
     }
 
     /// A box comes along if the copy has the heir's shape, and nobody else has that face there.

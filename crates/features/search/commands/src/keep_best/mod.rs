@@ -15,7 +15,7 @@ use search_index::duplicates;
 use search_index::duplicates::Compared;
 
 pub use self::inheritance::Gain;
-use self::inheritance::Inheritance;
+use self::inheritance::{FilePlaces, Inheritance};
 use node::custody::Custody;
 
 use crate::duplicates::{GroupChoice, unseen_note};
@@ -38,7 +38,7 @@ use commands_core::selection::select::SelectFlags;
 /// their computers sync.
 ///
 /// The copy that is kept receives the tags and people of the other copies, and your rating and comments. It also receives
-/// their caption and date if it has none. Further captions, and the comments and ratings of other people, stay with the
+/// their caption, date and place if it has none. Further captions, and the comments and ratings of other people, stay with the
 /// copies in the trash.
 ///
 /// When a copy is moved to the trash, so are its RAW file, its Live Photo video and its versions. Copies that show an edit
@@ -270,10 +270,21 @@ async fn keep_copies(
     id: AlbumId,
     find_groups: impl Fn(&Snapshot, &Album) -> Result<Vec<Group>> + Send + 'static,
 ) -> Result<KeptBest> {
+    let find_chosen = move |node: &Snapshot| {
+        let album = album_here(node, id)?;
+        rights::require_role(node, album, Role::Contributor)?;
+        // The best copy has the place and the camera of all others.
+        let chosen = find_groups(node, album)?.into_iter().filter(|group| !group.is_best);
+        let copies = chosen.flat_map(|group| group.others.into_iter().chain([group.kept]));
+        Ok::<_, Failure>((copies.map(|view| view.image.hash).collect(), find_groups))
+    };
+    let (chosen, find_groups) = node.read_snapshot(find_chosen).await??;
+    let places = FilePlaces::read(node, id, chosen).await?;
+
     let make_plan = move |node: &Snapshot| {
         let album = album_here(node, id)?;
         rights::require_role(node, album, Role::Contributor)?;
-        let (reply, draft) = plan(node, album, find_groups(node, album)?)?;
+        let (reply, draft) = plan(node, album, find_groups(node, album)?, &places)?;
         Ok((reply, id, Wish::Draft(draft)))
     };
     let (reply, edit) = plan_edit(node, Origin::Person, make_plan).await?;
@@ -281,7 +292,12 @@ async fn keep_copies(
 }
 
 /// Errors, if there are copies and none can go: `not_found` for want of an original; `denied` if the user may remove none, or if all show an edit.
-fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>) -> Result<(KeptBest, Draft)> {
+fn plan(
+    node: &Snapshot,
+    album: &Album,
+    groups: Vec<Group>,
+    places: &FilePlaces,
+) -> Result<(KeptBest, Draft)> {
     let is_curator = rights::require_role(node, album, Role::Curator).is_ok();
     let may_remove = |view: &ImageView| is_curator || is_own(node, album, view);
     let (stacks, now) = (stacks::current(node, album), clock_ms());
@@ -312,7 +328,7 @@ fn plan(node: &Snapshot, album: &Album, groups: Vec<Group>) -> Result<(KeptBest,
         if going.is_empty() {
             continue;
         }
-        let inheritance = Inheritance { node, album, heir: &kept, copies: &going, now };
+        let inheritance = Inheritance { node, album, heir: &kept, copies: &going, places, now };
         let gained = inheritance.add_to(&mut draft);
         with_more.extend(inheritance.copies_with_more());
         for view in beneath(album, &stacks, &going).into_iter().filter(|it| !grouped.contains(&it.image.hash))

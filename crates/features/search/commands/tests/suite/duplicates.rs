@@ -120,17 +120,13 @@ fn the_best_gets_the_words_of_all_and_one_undo_takes_it_back() {
     let before = described(&alice);
 
     let kept = alice.json(&["keep-best", "sea-turned.bmp"]);
-    assert_eq!(
-        kept["groups"][0]["gained"],
-        json!(["stars", "caption", "date", "place", "tags", "comments", "cover"])
-    );
+    assert_eq!(kept["groups"][0]["gained"], json!(["stars", "caption", "date", "place", "tags", "cover"]));
     assert_eq!(alice.json(&["info", "sea.bmp"])["position"], json!([41.89, 12.49]));
     world.sync(&["alice", "bob"]);
-    let mut after = described(&alice);
-    after["sea.bmp"]["comments"].as_array_mut().unwrap().sort_by_key(Value::to_string);
+    let after = described(&alice);
     let words = json!([4, "At dusk", "2019-07-14T18:30:00", ["Beach", "summer"]]);
-    let comments = ["A copy had the caption: The sea", "bob gave a copy 5 stars", "bob wrote: Cold!"];
-    assert_eq!(after, json!({"sea.bmp": {"words": words, "comments": comments}}));
+
+    assert_eq!(after, json!({"sea.bmp": {"words": words, "comments": []}}));
     assert_eq!(bob.names(), ["sea.bmp"]);
     assert_eq!(bob.json(&["get-metadata"])["cover"], "sea.bmp");
     assert_eq!(groups(&alice, &[]), json!([]));

@@ -111,7 +111,7 @@ fn nothing_is_fetched_without_a_yes_and_a_false_model_is_refused() {
     person.types("/index --faces\r");
     person.until("the question", |screen| screen.has("Download it?") && screen.has("stays on this computer"));
     person.types("yes\r");
-    person.above("trip: looked at 6 of 6 images, and found 8 faces");
+    person.above("trip: looked at 6 of 6 files, and found 8 faces");
     alice.ok(&["create-album", "other"]);
     assert_eq!(alice.json(&["faces", "--album", "other"])["state"], "off");
 }

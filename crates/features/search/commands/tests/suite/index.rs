@@ -136,7 +136,7 @@ fn at_the_prompt_it_asks_and_goes_on_after_ctrl_c() {
 
     hub.behave(Behaviour::Honest);
     answer(&mut person, "yes\r");
-    person.above("trip: 2 of 2 images indexed");
+    person.above("trip: 2 of 2 files indexed");
 }
 
 #[test]
@@ -275,7 +275,7 @@ fn what_cannot_be_read_is_skipped_and_counted() {
 
     let told = alice.ok(&["index", "--models", "files"]);
     assert!(
-        told.starts_with("trip: 2 of 4 images indexed; 1 cannot be read; 1 has no preview here\n"),
+        told.starts_with("trip: 2 of 4 files indexed; 1 cannot be read; 1 has no preview here\n"),
         "{told}"
     );
     assert_eq!(alice.json(&["search", "red"])["indexed"], json!({"model": true, "images": 2, "of": 3}));

@@ -251,7 +251,7 @@ fn a_limit_that_cuts_through_a_tie_says_so() {
     );
 
     let run = alice.run(&["tag", "paper", "--sort", "rating", "--limit", "3"], "");
-    assert!(run.code == 0 && run.err.contains("3 images rank the same"), "{run:?}");
+    assert!(run.code == 0 && run.err.contains("3 files rank the same"), "{run:?}");
     assert_eq!(names(&alice, "get-images --tag paper"), "a b d");
 }
 

@@ -95,7 +95,7 @@ fn guesses_follow_the_hits_by_words_within_the_place_and_date() {
 
     let nothing = alice.run(&["search", "yellow"], "");
     assert_eq!((nothing.code, nothing.out.as_str()), (0, ""));
-    assert_eq!(nothing.err, "no good match among 4 images in trip\n--more adds 4 weaker guesses\n");
+    assert_eq!(nothing.err, "no good match among 4 files in trip\n--more adds 4 weaker guesses\n");
 
     // The hits by words stay, and so do the guesses for the words that the model can read.
     for (line, expected) in [("search 東京", "d"), ("search 狗", ""), ("search blue 狗", "d")] {
@@ -196,6 +196,8 @@ fn every_command_that_selects_looks_up_the_place_and_the_search() {
         "set-place" => "--clear",
         "set-date" => "--to 2020",
         "turn" => "90",
+        "chapter" => "Sea",
+        "arrange" => "--first",
         _ => "",
     };
     let parser = cli::shell_parser();
@@ -216,7 +218,7 @@ fn every_command_that_selects_looks_up_the_place_and_the_search() {
 
         // Those that neither share nor delete go on after a typo. `--min-rating` leaves them nothing to change.
         let harmless = "get-images get-metadata timeline search similar duplicates holders rate-image caption comment \
-            tag untag rename-image name-person unname-person split-person set-place set-date set-top turn filter pin unpin";
+            tag untag rename-image name-person unname-person split-person set-place set-date set-top turn filter pin unpin chapter arrange";
         let run = alice.run(&words(&format!("{} --match -bets --min-rating 5 --json", line.trim())), "");
         let is_asked = run.code == 2 && run.out.contains("bets") && run.out.contains("--yes");
         let is_harmless = harmless.split_whitespace().any(|name| line.starts_with(&format!("{name} ")));
@@ -240,11 +242,11 @@ fn the_prompt_shows_hits_in_pages_and_completes_places() {
     install_model(&world, &alice);
     let mut person = Person::start(&alice.command(&["--color", "never"]), 120, 40);
     person.line("");
-    person.does("/search red --place Rome --limit 2", "images 1 to 2 of 3");
+    person.does("/search red --place Rome --limit 2", "photos 1 to 2 of 3");
     person.above("matched");
-    person.does("/more", "images 3 to 3 of 3");
+    person.does("/more", "photos 3 to 3 of 3");
     person.above("a.jpg");
-    person.does("/search Anna's dog", "no good match among 4 images");
+    person.does("/search Anna's dog", "no good match among 4 photos");
     person.does("/search 'red wine' --place='Rome, Italy'", "caption");
     person.does("/places", "France");
     person.does("/info c.jpg", "Paris, France");

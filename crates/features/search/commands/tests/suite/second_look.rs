@@ -141,7 +141,7 @@ fn a_scan_does_not_go_for_a_copy_that_is_a_few_percent_larger() {
 }
 
 #[test]
-fn place_date_and_camera_are_never_lost() {
+fn the_copy_with_place_and_camera_is_best_and_another_inherits_its_place() {
     if !are_installed(&["exiftool"]) {
         return;
     }
@@ -160,8 +160,9 @@ fn place_date_and_camera_are_never_lost() {
     assert_eq!(found["undecided"], json!([{"names": ["small.jpg", "large.jpg"], "why": "loss"}]));
 
     home.ok(&["keep-best", "--keep", "sent.png"]);
-    let comments = home.json(&["info", "sent.png"])["image"]["comments"].to_string();
-    assert!(["Rome", "Phone", "2023-07-14 18:30:00"].iter().all(|it| comments.contains(it)), "{comments}");
+    assert!(home.ok(&["get-images", "--place", "Rome"]).contains("sent.png"));
+    assert_eq!(home.json(&["info", "sent.png"])["image"]["comments"], json!([]));
+    assert!(home.ok(&["trash"]).contains("camera.jpg"));
 }
 
 #[test]

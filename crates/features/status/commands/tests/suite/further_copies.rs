@@ -413,7 +413,7 @@ fn a_laptop_with_previews_knows_the_vault_of_the_users_other_computer() {
 
     alice.ok(&["add-vault", "stick/vault", "--all-albums", "--name", "vault"]);
     wait_for_verdict(&laptop, "1 photo: on 1 computer and in a vault");
-    wait_for("the laptop's answer", || alice.ok(&["status"]).contains("do not want 1 image").then_some(()));
+    wait_for("the laptop's answer", || alice.ok(&["status"]).contains("do not want 1 file").then_some(()));
     assert!(!on_terminal(&alice, &["status"]).concat().contains("to send"));
 
     peers.into_iter().for_each(|peer| assert_eq!(peer.end(), 0));
@@ -557,7 +557,7 @@ fn a_notice_tells_of_a_backup_without_its_path_and_a_second_one_tells_when_that_
     fs::remove_file(&copy).unwrap();
     fs::write(&copy, vec![0; photo.len()]).unwrap();
     let notice = next_notice();
-    assert!(notice.contains("holidays has lost 1 photo: lake.bmp"), "{notice}");
+    assert!(notice.contains("holidays has lost 1 file: lake.bmp"), "{notice}");
 }
 
 #[test]

@@ -80,7 +80,7 @@ fn homes_on_one_computer_are_one_copy_and_freeing_between_them_warns() {
     wait_for_verdict(&alice, only_here);
     let status = alice.ok(&["status"]);
     assert!(status.contains("no copy on another computer") && !status.contains("switch off"), "{status}");
-    assert!(alice.ok(&["sync"]).contains("no other computer has 1 image of yours"));
+    assert!(alice.ok(&["sync"]).contains("no other computer has 1 file of yours"));
     let holders = alice.ok(&["holders", "--copies", "1"]);
     assert!(holders.contains("1 copy") && holders.contains("bob on this computer"), "{holders}");
 

@@ -192,7 +192,7 @@ fn the_first_home_speaks_for_the_household() {
 
     let up = alice.with_periods(QUICK_NOTICES).up(&[]);
     let notice = wait_for("a notice", || notices.try_recv().ok());
-    assert!(notice.starts_with("In the home of mia, camera has lost 1 photo: own.bmp"), "{notice}");
+    assert!(notice.starts_with("In the home of mia, camera has lost 1 file: own.bmp"), "{notice}");
     assert_eq!(up.end(), 0);
 
     // A home that has gone without a word is no copy.

@@ -31,7 +31,7 @@ fn a_photo_is_lost_once_its_adder_has_said_no_and_until_it_is_added_again() {
     peers.push(carol.up(&[]));
     world.sync(&["alice", "carol"]);
     assert!(!is_lost(&alice) && !is_lost(&carol));
-    assert!(carol.ok(&["status"]).contains("no copy known of 1 image"));
+    assert!(carol.ok(&["status"]).contains("no copy known of 1 file"));
 
     let hash = blake3::hash(&bitmap(400, 400)).to_hex();
     std::fs::remove_file(world.path(&format!("bob/blobs/{}/{hash}", &hash[..2]))).unwrap();

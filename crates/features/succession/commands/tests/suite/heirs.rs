@@ -153,7 +153,7 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
     }
     olga.ok(&["remove-user", "carol", "--yes"]);
     wait_for("the pause", || (bob.json(&["status"])["access"]["paused"][0]["user"] == "carol").then_some(()));
-    wait_for_note(&bob, "has 1 photo that trip lacks");
+    wait_for_note(&bob, "has 1 file that trip lacks");
     wait_for("a second copy of her photo", || has_file(&world, "bob", 3).then_some(()));
     bob.ok(&["sync"]);
     wait_for("a photo that only followers have got counts as sent", || {

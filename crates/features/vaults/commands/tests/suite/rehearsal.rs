@@ -78,7 +78,7 @@ fn a_rehearsal_reads_everything_and_changes_nothing() {
         assert_eq!((&read["albums"], &read["photos_read"]), (&1.into(), &3.into()), "{read}");
         assert_eq!(files_below(&world.path(folder)), before, "{folder}");
     }
-    assert!(alice.ok(&["status"]).contains("read the history of 1 album and 3 of 3 photos"));
+    assert!(alice.ok(&["status"]).contains("read the history of 1 album and 3 of 3 files"));
 }
 
 #[test]
@@ -91,7 +91,7 @@ fn a_damaged_photo_is_sent_again_at_the_next_visit() {
     flip_a_bit(&largest_file(&world.path("vault")));
 
     let run = alice.run(&["rehearse"], "");
-    assert!(run.code == EXIT_PARTIAL && run.err.contains("a restore would lack 1 photo"), "{run:?}");
+    assert!(run.code == EXIT_PARTIAL && run.err.contains("a restore would lack 1 file"), "{run:?}");
     assert_eq!(last_rehearsal(&alice)["photos_read"], 2);
 
     alice.ok(&["sync"]);
@@ -188,7 +188,7 @@ fn a_rehearsal_names_the_damaged_photo_of_a_backup() {
     flip_a_bit(&world.path("backup").join("blobs").join(&hash[..2]).join(hash.as_str()));
 
     let run = alice.run(&["rehearse", "backup"], "");
-    assert!(run.code == EXIT_PARTIAL && run.err.contains("1 photo: boat.bmp"), "{run:?}");
+    assert!(run.code == EXIT_PARTIAL && run.err.contains("1 file: boat.bmp"), "{run:?}");
 
     alice.ok(&["backup", "backup", "--verify"]);
     alice.ok(&["rehearse", "backup"]);

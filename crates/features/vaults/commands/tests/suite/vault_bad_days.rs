@@ -65,7 +65,7 @@ fn what_a_revoked_computer_has_left_in_a_vault_stays_or_can_be_accepted() {
     std::fs::rename(world.path("drawer"), world.path("stick")).unwrap();
     alice.ok(&["sync"]);
     assert_eq!(alice.json(&["held"])["held"][0]["names"], json!(["photo2.bmp"]));
-    assert_fails(&alice, &["remove-vault", "folder", "--delete"], "1 photo on hold");
+    assert_fails(&alice, &["remove-vault", "folder", "--delete"], "1 file on hold");
 
     // A computer that has only the words can bring it in too.
     let new = world.home("new");

@@ -77,7 +77,7 @@ fn earlier_later_and_single_albums_come_back_by_one_command() {
     assert_eq!(recovered["vault"]["photos"], 5);
     assert_eq!(recovered["distinct_photos"], 4);
     let told = alice.run(&again, "");
-    assert!(told.err.contains("4 photos came from the vault"), "{told:?}");
+    assert!(told.err.contains("4 files came from the vault"), "{told:?}");
 
     alice.ok(&["recovery-words", "--password-file", "other"]);
     assert_has(&world, &alice, "newest", "photo4.bmp");

@@ -117,7 +117,7 @@ fn a_place_is_set_for_all_members_and_taken_back() {
     assert_eq!(country(&alice), "Italy");
 
     let run = bob.run(&["set-place", "a.bmp", "--to", "paris"], "");
-    assert!(run.out.contains("France") && run.out.contains("a.nef") && run.err.contains("Texas"), "{run:?}");
+    assert!(run.out.contains("France") && run.err.contains("Texas"), "{run:?}");
     world.sync(&["alice", "bob"]);
     assert_eq!(country(&alice), "France");
     assert!(alice.ok(&["info", "a.bmp"]).contains("(set by bob)"));

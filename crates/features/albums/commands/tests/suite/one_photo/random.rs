@@ -399,6 +399,30 @@ fn check_list(home: &Home<'_>, list: &List<'_>, flag: &str, user: &str) -> BTree
         }
     }
 
+    if flag == "--all-albums" {
+        let all_held = list.albums.iter().flat_map(|album| album.shown());
+        let people: BTreeSet<&String> = all_held.flat_map(|(_, held)| &held.people).collect();
+        for person in people {
+            for photo in names(home, &format!("get-images --stacks --person {person} {flag}")) {
+                let found = listed.get_mut(&photo).unwrap().as_object_mut().unwrap().entry("people");
+                found
+                    .or_insert(Value::Array(Vec::new()))
+                    .as_array_mut()
+                    .unwrap()
+                    .push(person.as_str().into());
+            }
+        }
+    } else {
+        // A plain list leaves these out.
+        for file in json(home, &format!("get-metadata {flag}"))["images"].as_array().unwrap() {
+            if let Some(photo) = listed.get_mut(file["name"].as_str().unwrap()) {
+                for key in ["people", "comments"] {
+                    photo[key] = file[key].clone();
+                }
+            }
+        }
+    }
+
     for photo in list.photos() {
         let (image, what) = (&listed[photo], format!("{photo} {flag}, for {user}"));
         let text = |key: &str| image[key].as_str().unwrap_or_default().to_owned();

@@ -109,14 +109,14 @@ fn a_caption_for_many_asks_before_it_replaces_the_caption_of_one() {
     says(&alice, "caption DSC_1.JPG Grandma");
 
     for flag in ["--album=trip", "--all-albums"] {
-        let asked = alice.run(&words(&format!("caption * Summer {flag}")), "");
+        let asked = alice.run(&words(&format!("caption * Picnic {flag}")), "");
         assert!(asked.code != 0 && asked.err.contains("replace the caption of 1 photo"), "{asked:?}");
     }
 
-    alice.ok(&["caption", "*", "Summer", "--match", "no caption"]);
-    assert_eq!(names(&alice, "search Summer --stacks"), ["IMG_1.JPG", "single.bmp"]);
-    says(&alice, "caption * Autumn --yes");
-    assert_eq!(names(&alice, "search Autumn --stacks").len(), 3);
+    alice.ok(&["caption", "*", "Picnic", "--match", "no caption"]);
+    assert_eq!(names(&alice, "search Picnic --stacks"), ["IMG_1.JPG", "single.bmp"]);
+    says(&alice, "caption * Hike --yes");
+    assert_eq!(names(&alice, "search Hike --stacks").len(), 3);
 }
 
 #[test]
