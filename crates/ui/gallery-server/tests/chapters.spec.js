@@ -56,6 +56,8 @@ async function arranged(newAlbum, alice) {
 test("chapters are made, and photos and chapters are dragged, while another member moves one", async ({ page, open, newAlbum, alice, bob, isMobile }) => {
   const album = await newAlbum({ photos: PHOTOS, members: { bob: "contributor" } });
   await open(alice, `#/album/${album.id}`);
+  // Only the tiles near the screen are in the page.
+  await page.setViewportSize({ ...page.viewportSize(), height: 2600 });
   await shown(page).toBe("f e d c b a");
 
   for (const [title, names] of [["Hills", "cd"], ["Sea", "ab"]]) {
@@ -166,7 +168,7 @@ async function printed(page, path) {
 test("the gallery and an exported page print the same book", async ({ page, open, newAlbum, alice }, info) => {
   const album = await arranged(newAlbum, alice);
   await album.run(alice, "caption", "f.jpg", "The end");
-  const pages = [["Year", 0], ["Private", 1], [MARKUP.slice(0, 7), 2], ["", 2], ["The end", 1]];
+  const pages = [["Year", 0], ["Private", 1], [MARKUP.slice(0, 7), 2], ["More ph", 2], ["The end", 1]];
 
   await open(alice, `#/album/${album.id}`);
   await goInAlbum(page, "Book");

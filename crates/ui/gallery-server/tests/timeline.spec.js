@@ -123,7 +123,7 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await checkAccessible(page);
   await page.keyboard.press("Enter");
   await expect(page.getByText("Tagged 2 photos with “on the way”")).toBeVisible();
-  expect((await album.run(alice, "tags")).tags).toEqual([{ tag: "on the way", images: 2 }]);
+  expect((await album.run(alice, "tags")).tags).toEqual([{ tag: "on the way", images: 2, photos: 2 }]);
   await undo();
 
   await press(page, "Change the date");

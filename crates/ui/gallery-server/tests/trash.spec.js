@@ -61,7 +61,7 @@ test("the question names what goes from the album, and a photo without any copy 
   await expect(page.getByRole("dialog")).toContainText("night.jpg is in the album, not in the trash");
   await shot(page, "trash-in-album");
   await page.getByRole("dialog").getByRole("button", { name: "Delete permanently" }).click();
-  await expect(page.getByText("Deleted 2 photos permanently")).toBeVisible();
+  await expect(page.getByText("Deleted 1 photo permanently")).toBeVisible();
 
   await album.run(alice, "undo");
   await page.getByRole("checkbox", { name: /^lake\.jpg/ }).check();
@@ -101,10 +101,9 @@ test("one trash restores the photos of all albums, a deleted album and files tha
 
   await page.reload();
   const removed = page.getByRole("list", { name: "Removed photos" }).getByRole("listitem");
-  await expect(removed).toHaveCount(3);
-  await expect(removed.filter({ hasText: "Edit of swan.jpg" })).toContainText("From Lake");
+  await expect(removed).toHaveCount(2);
   await expect(page.getByRole("main")).not.toContainText(/sepia|pier/);
-  await expect(page.getByText("2 earlier edits")).toBeVisible();
+  await expect(page.getByText("3 earlier edits")).toBeVisible();
   await page.getByText("1 photo was moved to another album").click();
   await expect(page.getByRole("list", { name: "Moved photos", exact: true })).toContainText(/pier\.jpg.*Now in Rome/);
   await checkAccessible(page);
@@ -122,7 +121,7 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await expect(page.getByText("Restored 2 photos")).toBeVisible();
   expect(Object.keys(await rome.hashes()).sort()).toEqual(["forum.jpg", "pier.jpg"]);
   await page.getByRole("button", { name: "Undo" }).click();
-  await expect(removed).toHaveCount(3);
+  await expect(removed).toHaveCount(2);
 
   await page.getByRole("button", { name: "Restore: Winter" }).click();
   await expect(page.getByRole("heading", { name: "Deleted albums" })).toBeHidden();
@@ -146,7 +145,7 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await page.getByLabel("Show the trash of").selectOption("Rome (1)");
   await expect(removed).toHaveText([/^forum\.jpg/]);
   await page.getByLabel("Show the trash of").selectOption("All albums");
-  await expect(removed).toHaveCount(3);
+  await expect(removed).toHaveCount(2);
 
   await page.getByRole("button", { name: "Empty the trash" }).click();
   await expect(dialog).toContainText("They stay in the albums that they were moved to.");

@@ -96,9 +96,9 @@ impl<'a> Photos<'a> {
     }
 
     pub fn count(&self) -> PhotoCount {
-        // One album needs no sorting.
-        match (&self.albums[..], self.stacks()) {
-            ([album], [stacks]) => PhotoCount::new(album.files().count() - stacks.files_beneath()),
+        // One album needs no sorting, but a timeline that was read has the count already.
+        match (&self.albums[..], self.timelines.get()) {
+            ([album], None) => PhotoCount::new(self.stacks()[0].photos_in(album)),
             _ => PhotoCount::new(self.tops().len()),
         }
     }

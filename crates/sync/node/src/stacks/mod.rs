@@ -85,6 +85,8 @@ pub struct Stacks {
     positions: HashMap<BlobHash, usize>,
     entries_beneath: usize,
     parted: Parted,
+    /// Kept for [`Stacks::photos_in`].
+    file_count: std::sync::OnceLock<usize>,
 }
 
 #[derive(Debug)]
@@ -237,9 +239,10 @@ impl Stacks {
         self.entries_beneath
     }
 
-    /// How many files lie beneath a top.
-    pub(crate) fn files_beneath(&self) -> usize {
-        self.members.iter().filter(|member| member.part != Part::Top).count()
+    /// How many files lie beneath no other. These must be the stacks of the whole album.
+    pub(crate) fn photos_in(&self, album: &Album) -> usize {
+        let beneath = self.members.iter().filter(|member| member.part != Part::Top).count();
+        self.file_count.get_or_init(|| album.files().count()) - beneath
     }
 
     /// For each file of a pair, the pair's photo.

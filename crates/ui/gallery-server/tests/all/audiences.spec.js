@@ -87,7 +87,7 @@ test("each album has its own conversation under the photo, and only a tick takes
   await expect.poll(() => commentsIn(club).catch(() => null), "what was written in a private album stays there").toEqual([]);
 });
 
-test("a turn and a date go to every album with one Undo, and a caption stays in one", async ({ library: { user, camera, family, info }, page, open }) => {
+test("a turn, a date and a caption go to every album, each with one Undo", async ({ library: { user, camera, family, info }, page, open }) => {
   const inBoth = (key) => expect.poll(async () => [(await info(camera))[key], (await info(family))[key]]);
   await family.run(user, "--no-lan", "guest-link");
   await open(user, "#/all");

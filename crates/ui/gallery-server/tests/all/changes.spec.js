@@ -196,7 +196,7 @@ test("a contributor is offered the trash only for their own photos @desktop", as
   await own.discard();
 });
 
-test("the trash of one album restores to it alone, and a deletion from two albums is one question and one row @desktop", async ({ page, open, library }) => {
+test("the trash of one album restores to it alone, and a deletion from two albums is one question and one row @desktop", async ({ library, page, open }) => {
   const { user, camera, inBoth } = library;
   await camera.run(user, "remove-image", "a.jpg", "--all-albums");
   await open(user, `#/album/${camera.id}/trash`);
@@ -235,7 +235,7 @@ test("Choose all in the trash means those that are not loaded too @desktop", asy
   await user.stop("SIGKILL");
 });
 
-test("Photos finds a smaller copy in another album, and that album gets the best one after a question @desktop", async ({ page, open, library }) => {
+test("Photos finds a smaller copy in another album, and that album gets the best one after a question @desktop", async ({ library, page, open }) => {
   const { user, camera, family, inBoth } = library;
   const folder = await mkdtemp(join(tmpdir(), "smaller-"));
   await camera.run(user, "save", "b.jpg", join(folder, "b.jpg"));

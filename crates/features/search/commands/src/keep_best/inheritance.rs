@@ -6,7 +6,7 @@ use crdt::note::{self, Field, Note};
 use crdt::{Draft, ImageView};
 use node::stacks::PhotoPeople;
 use search_index::duplicates::area_in_copy;
-use search_index::index::{self, Kind};
+use search_index::index::{self, Kind, Position};
 
 use albums_commands::copying::words::fitting;
 use commands_core::outsiders::{WAITING_TAG, waiting_tags};
@@ -46,7 +46,7 @@ impl Gain {
 }
 
 /// The latitude and the longitude that some files state themselves.
-pub(super) struct FilePlaces(BTreeMap<BlobHash, (f64, f64)>);
+pub(super) struct FilePlaces(BTreeMap<BlobHash, Position>);
 
 impl FilePlaces {
     pub(super) async fn read(node: &Handle, album: AlbumId, files: Vec<BlobHash>) -> Result<Self> {
@@ -142,7 +142,7 @@ impl Inheritance<'_> {
     fn place_of_a_file(&self) -> Option<Note> {
         let has_place = self.places.0.contains_key(&self.file()) || self.album.place(&self.file()).is_some();
         let position = self.other_files().find_map(|file| self.places.0.get(file)).filter(|_| !has_place)?;
-        Some(self.note(Field::Place, note::place(*position)))
+        Some(self.note(Field::Place, note::place((position.latitude(), position.longitude()))))
     }
 
     /// A box comes along if the copy has the heir's shape, and nobody else has that face there.

@@ -181,7 +181,7 @@ fn without_the_owner_each_member_chooses_between_two_heirs() {
 
     // The old album has lost the lake. Alice's own photo would go back with her.
     wait_for("the question counts the lake", || {
-        alice.run(&["enter-album", "trip@olga"], "").out.contains("it lacks 1 photo of").then_some(())
+        alice.run(&["enter-album", "trip@olga"], "").out.contains("it lacks 1 file of").then_some(())
     });
 
     assert!(alice.run(&["enter-album", "trip@olga"], "").out.contains("you go back to an earlier one"));

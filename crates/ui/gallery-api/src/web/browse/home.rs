@@ -4,7 +4,6 @@
 
 use node::account::called::NamesToShow;
 use node::photos::{PhotoCount, Photos};
-use node::timeline;
 
 use super::day_text;
 use albums_commands::albums::list::{AlbumEntry, known_albums};
@@ -117,7 +116,8 @@ impl Command for HomeAlbums {
 
 fn card(node: &Snapshot, entry: AlbumEntry) -> Option<AlbumCard> {
     let album = node.engine.album(&entry.album_id.0)?;
-    let timeline = timeline::current(node, album);
+    let photos = Photos::of_album(node, album);
+    let timeline = &photos.timelines()[0];
     let tops = timeline.tops();
     let dated = &tops[..tops.partition_point(|top| top.day > 0)];
     let cover = album.cover().or(tops.first().map(|top| top.file));
@@ -128,7 +128,7 @@ fn card(node: &Snapshot, entry: AlbumEntry) -> Option<AlbumCard> {
         owner: entry.owner,
         description: entry.about.description,
         cover: cover.map(|file| AlbumCover { hash: file.into(), turn: album.turn(&file) }),
-        count: Photos::of_album(node, album).count(),
+        count: photos.count(),
         first: dated.last().and_then(|top| day_text(top.day)),
         last: dated.first().and_then(|top| day_text(top.day)),
         role: entry.role,
