@@ -3,7 +3,7 @@
     python3 scripts/bench/bench_photos.py PROGRAM EARLIER [--photos N] [--rows lists chapters]
 
 The entries have no files. Each figure is the best of five turns by the clock, and the two sides take turns. A *changed* list is
-asked for right after a photo was added or moved, so that nothing can be answered from what the node has kept.
+asked for right after a photo was added, so that nothing can be answered from what the node has kept.
 """
 
 import argparse
@@ -123,7 +123,7 @@ def time_chapters(program: Path, photos: int, folder: Path, stack: ExitStack) ->
 
     print("\n| what is measured | arranged | by date | ratio |\n|---|---|---|---|")
     print_row("a move, beside a rating", [(do_nothing, move), (do_nothing, rate)])
-    for state, prepare in [("", do_nothing), (", changed", move)]:
+    for state, prepare in [("", do_nothing), (", changed", partial(add_photo, peers)), (", after a move", move)]:
         print_row(f"a page of `get-images`{state}", [(prepare, listing(sort)) for sort in ["album", "taken"]])
         print_row(f"the first screen{state}", [(prepare, partial(first_screen, page, album, f"order={order}")) for order in ["album", "date"]])
 

@@ -152,7 +152,7 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await expect(dialog).not.toContainText("sepia");
   await dialog.getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();
-  await expect(page.getByRole("main")).toContainText("An edited photo");
+  await expect(page.getByRole("main")).not.toContainText("sepia");
   expect(Object.keys(await rome.hashes())).toEqual(["pier.jpg"]);
 });
 

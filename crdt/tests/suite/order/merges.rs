@@ -224,6 +224,23 @@ fn a_thousand_moves_into_one_gap_work_from_either_side_and_from_both() {
 }
 
 #[test]
+fn a_photo_that_is_put_where_it_is_keeps_its_place_and_a_short_key() {
+    let mut all = members_with("abc");
+    put_into(&mut all[0], "Sea", &files("abc"));
+
+    let mut key_lengths = Vec::new();
+    for _ in 0..20 {
+        move_files(&mut all[0], &files("c"), Goal::First);
+        key_lengths.push(all[0].album.noted(&blob("c"), Field::Position).unwrap().len());
+    }
+    key_lengths.dedup();
+    assert_eq!(key_lengths.len(), 1, "{key_lengths:?}");
+
+    put_into(&mut all[0], "Sea", &files("c"));
+    assert_eq!(merged(&mut all), "Sea:cab :");
+}
+
+#[test]
 fn a_gap_without_room_is_refused() {
     let mut peer = members_with("abc").remove(1);
     let longest = format!("/{}", "7f".repeat(crdt::limits::SORT_KEY_BYTES_MAX));
