@@ -15,7 +15,7 @@ mod chapters;
 mod keys;
 mod moves;
 
-use std::collections::HashMap;
+use std::collections::BTreeMap;
 use std::ops::Range;
 
 use serde::{Deserialize, Serialize};
@@ -99,12 +99,13 @@ impl Order {
     /// Takes one pass over the photos and one over their positions.
     pub fn of(album: &Album, by_date: &ByDate) -> Self {
         let chapters = album.chapters();
-        let numbers: HashMap<&str, usize> = chapters
+        let numbers: BTreeMap<&str, usize> = chapters
             .iter()
             .zip(0..)
             .flat_map(|(chapter, number)| chapter.ids().map(move |id| (id, number)))
             .collect();
-        let positions: HashMap<BlobHash, &str> =
+        #[allow(clippy::disallowed_types, reason = "it is only looked up, once for each photo")]
+        let positions: std::collections::HashMap<BlobHash, &str> =
             album.words_in(&[Field::Position]).map(|(file, _, value)| (file, value)).collect();
 
         let rest = chapters.len();

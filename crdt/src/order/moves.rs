@@ -1,6 +1,6 @@
 //! The notes that move photos. A move writes one note for each photo that it moves, and none for any other.
 
-use std::collections::{BTreeMap, HashSet};
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::keys::{self, NoRoom, Pen, Position};
 use super::{Chapter, Order};
@@ -30,7 +30,7 @@ impl Order {
         goal: Goal,
         pen: &Pen,
     ) -> Result<Vec<Note>, NoRoom> {
-        let moving: HashSet<&BlobHash> = files.iter().collect();
+        let moving: BTreeSet<&BlobHash> = files.iter().collect();
         let mut by_section: BTreeMap<usize, Vec<BlobHash>> = BTreeMap::new();
         for file in files {
             let section = match goal {

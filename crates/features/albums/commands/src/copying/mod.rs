@@ -246,11 +246,7 @@ impl Plan {
         CopiedImages {
             could_be_chapter: !self.is_move
                 && to.image_count() == 0
-                && from
-                    .roles()
-                    .into_iter()
-                    .map(|(user, _)| user)
-                    .eq(to.roles().into_iter().map(|(user, _)| user)),
+                && from.roles().keys().eq(to.roles().keys()),
             stars_left,
             comments_left: count_if(others_comments, terms.comments != WhoseComments::All),
             comments_quoted: count_if(others_comments, terms.comments == WhoseComments::All),
