@@ -101,6 +101,20 @@ fn vary(value: &mut Value) {
     if value.get("other_bytes").is_some() {
         value["bytes"] = "…".into();
     }
+    // The id of a chapter, and the keys by which chapters and photos are sorted, are random.
+    let is_in_chapter = |position: &str| {
+        position
+            .split_once('/')
+            .is_some_and(|(id, _)| id.len() == 12 && id.bytes().all(|b| b.is_ascii_hexdigit()))
+    };
+    if value["value"].as_str().is_some_and(is_in_chapter)
+        || (value["kind"] == "note" && value["field"] == "rank")
+    {
+        value["value"] = "…".into();
+    }
+    if value["kind"] == "note" && ["chapter", "intro", "rank"].iter().any(|field| value["field"] == *field) {
+        value["key"] = "…".into();
+    }
     // A new vault is being filled while it is shown.
     if let Some(Value::Object(vault)) = value.get_mut("vault") {
         vault.values_mut().for_each(|it| *it = "…".into());
