@@ -126,7 +126,7 @@ pub enum Effect {
 pub struct ImageNames {
     /// How many files there are.
     pub count: u64,
-    /// How many of them are photos by themselves. These come first.
+    /// How many of them are photos by themselves. For people, these come first.
     #[serde(default)]
     pub photos: PhotoCount,
     /// The names of the first hundred.

@@ -36,6 +36,8 @@ pub struct HistoryReader<'a> {
     still_held: Option<BTreeSet<CommandId>>,
     /// Whether the ratings of many images are summed up.
     pub is_brief: bool,
+    /// Whether files and notes stay in the order in which they were written, as scripts expect. Otherwise those of photos come first.
+    pub keeps_order: bool,
     /// The summaries of the large commands that were read in brief and had none.
     new_summaries: Vec<(CommandId, Summary)>,
 }
@@ -51,6 +53,7 @@ impl<'a> HistoryReader<'a> {
             names: BTreeMap::new(),
             still_held: None,
             is_brief: false,
+            keeps_order: false,
             new_summaries: Vec::new(),
         }
     }
@@ -164,7 +167,10 @@ impl<'a> HistoryReader<'a> {
 
     /// The lists of the deeds are sorted as those of the effects are.
     fn effects_of_deeds(&mut self, command: &Command, deeds: &mut [Deed]) -> Vec<Effect> {
-        let counts = count_photos(&self.photos, self.album, command, deeds);
+        let counts = match self.keeps_order {
+            true => count_photos(&self.photos, self.album, command, &mut deeds.to_vec()),
+            false => count_photos(&self.photos, self.album, command, deeds),
+        };
 
         let effect = |(deed, photos): (&Deed, PhotoCount)| match deed {
             Deed::Limited { user, .. } if node::albums::confirms_quit(self.album, command) => {

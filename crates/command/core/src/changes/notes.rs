@@ -14,7 +14,7 @@ use crate::prelude::*;
 pub struct Notes {
     pub field: Field,
     pub count: u64,
-    /// How many photos they are about. One note of each comes first.
+    /// How many photos they are about. For people, one note of each comes first.
     #[serde(default)]
     pub photos: PhotoCount,
     /// The first hundred.

@@ -190,6 +190,7 @@ impl Log {
         let album = &*with_later_purges(node, node.album(album_label)?);
         let mut reader = HistoryReader::new(node, album);
         reader.is_brief = self.brief;
+        reader.keeps_order = !self.brief;
         let author = self.by.map(|name| {
             let not_found = format!("{name:?} was never a member of {}", album.name());
             users_named(node, album, &name, not_found, "\0/getMetadata lists the members")
