@@ -123,7 +123,8 @@ def time_chapters(program: Path, photos: int, folder: Path, stack: ExitStack) ->
 
     print("\n| what is measured | arranged | by date | ratio |\n|---|---|---|---|")
     print_row("a move, beside a rating", [(do_nothing, move), (do_nothing, rate)])
-    for state, prepare in [("", do_nothing), (", changed", partial(add_photo, peers)), (", after a move", move)]:
+    states: list[tuple[str, Work]] = [("", do_nothing), (", changed", partial(add_photo, peers)), (", after a move", move)]
+    for state, prepare in states:
         print_row(f"a page of `get-images`{state}", [(prepare, listing(sort)) for sort in ["album", "taken"]])
         print_row(f"the first screen{state}", [(prepare, partial(first_screen, page, album, f"order={order}")) for order in ["album", "date"]])
 

@@ -8,7 +8,8 @@ use serde_json::Value;
 /// Keys of objects whose own keys are ids or kinds.
 const TABLES: [&str; 6] = ["actors", "clock", "counters", "kinds", "refused", "refused_from"];
 /// Keys of estimates, which may change. When a phone was last seen is stored only now and then, so two looks in a row agree on it.
-const ESTIMATES: [&str; 2] = ["sends", "last_seen"];
+/// They also agree that it has no warnings, until the recording is a week old.
+const ESTIMATES: [&str; 3] = ["sends", "last_seen", "warnings"];
 /// What hangs on the moment. Invitations end by themselves: a stored home that is some days old has none. Who left is told with a label
 /// only where it was heard that the user has several devices. A machine that is in no network has no addresses.
 const PASSING: [(&str, &str); 3] =
