@@ -1,6 +1,7 @@
 //! The live notes of an album in one sorted index: by file, field and key, and within such a slot the newest first.
 
 use std::cmp::Ordering;
+use std::collections::VecDeque;
 use std::sync::{Arc, OnceLock};
 
 use super::Field;
@@ -12,6 +13,8 @@ use crate::packed::NoteKeys;
 
 /// Stands for the album where notes are sorted by their files.
 pub(crate) const THE_ALBUM: BlobHash = BlobHash([0; 32]);
+/// So many changes of positions are remembered. After more, it is quicker to put the album's order together anew.
+const RECENT_MOVES_MAX: usize = 32;
 
 #[derive(Debug, Clone, Default)]
 pub(crate) struct NoteTable {
@@ -20,6 +23,8 @@ pub(crate) struct NoteTable {
     pub(crate) totals: [Total; Field::ALL.len()],
     /// What the notes about people amount to, until one comes or goes.
     pub(super) people: OnceLock<Arc<People>>,
+    /// The files whose positions have changed last, each with the mark that all positions had before.
+    recent_moves: VecDeque<(u64, BlobHash)>,
 }
 
 impl NoteTable {
@@ -36,6 +41,7 @@ impl NoteTable {
         if is_honoured(graph, note) {
             let prefix = prefix_of(graph, note);
             self.index.insert(prefix, note, |other| compare(graph, other, note));
+            self.remember_move(graph, note);
             self.total_of(prefix).add(prefix, note);
         }
     }
@@ -45,8 +51,27 @@ impl NoteTable {
         let (prefix, count_before) = (prefix_of(graph, note), self.index.len());
         self.index.remove(prefix, |other| compare(graph, other, note));
         if self.index.len() < count_before {
+            self.remember_move(graph, note);
             self.total_of(prefix).take_off(prefix, note);
         }
+    }
+
+    /// Call it before the note is counted or taken off.
+    fn remember_move(&mut self, graph: &Graph, note: FactPosition) {
+        let keys = note_keys(graph, note);
+        if keys.field != Field::Position {
+            return;
+        }
+        if self.recent_moves.len() == RECENT_MOVES_MAX {
+            self.recent_moves.pop_front();
+        }
+        self.recent_moves.push_back((self.totals[Field::Position as usize].mark, keys.file));
+    }
+
+    /// The files whose positions have changed since they had this mark. `None` if that is too long ago.
+    pub(crate) fn moved_since(&self, mark: u64) -> Option<impl Iterator<Item = BlobHash>> {
+        let first = self.recent_moves.iter().rposition(|(mark_before, _)| *mark_before == mark)?;
+        Some(self.recent_moves.range(first..).map(|(_, file)| *file))
     }
 
     fn total_of(&mut self, prefix: u64) -> &mut Total {

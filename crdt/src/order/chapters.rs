@@ -79,6 +79,22 @@ impl Album {
         self.live.notes.value(&self.graph, THE_ALBUM, Field::Chapter, id)
     }
 
+    /// The id of the chapter that a note is about or puts a photo into, with its last title. The chapter may be removed.
+    pub fn chapter_in<'a>(
+        &self,
+        field: Field,
+        key: &'a str,
+        value: Option<&'a str>,
+    ) -> Option<(&'a str, &str)> {
+        let id = match field {
+            Field::Position => Position::split(value?).chapter?,
+            _ => field.is_of_chapter().then_some(key)?,
+        };
+        let notes = self.live.notes.starting_at(&self.graph, THE_ALBUM, Field::Chapter, id);
+        let mut of_chapter = notes.take(RIVALS_MAX).take_while(|(_, keys)| keys.key == id);
+        Some((id, of_chapter.find_map(|(_, keys)| keys.value)?))
+    }
+
     /// For people, a note's key is the title that its chapter had before that note. It is empty if the note makes the chapter, or
     /// names none. `position` is `None` if the note is not written yet.
     pub(crate) fn title_for(&self, note: &Note, position: Option<FactPosition>) -> String {

@@ -189,6 +189,11 @@ pub(super) fn key_by_date(album: &Album, photo: &DatedFile) -> Vec<u8> {
     key
 }
 
+/// The key by which a photo is sorted, whether it was moved or not.
+pub(super) fn key_now(album: &Album, photo: &DatedFile) -> Vec<u8> {
+    album.position_of(&photo.file).key_of(&photo.file).unwrap_or_else(|| key_by_date(album, photo))
+}
+
 /// Whether [`key_by_date`] is less than a key. Mostly the time tells, and no name is read.
 pub(super) fn is_before_by_date(album: &Album, photo: &DatedFile, key: &[u8]) -> bool {
     let time = time_key(photo);

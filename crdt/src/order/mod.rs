@@ -9,9 +9,11 @@
 //! | this one | [`Order`]: all photos as they stand |
 //! | `chapters` | [`Chapter`]: what the notes about chapters amount to, and the notes that change one |
 //! | `moves` | the notes that move photos |
+//! | `following` | keeps an order current after a few moves |
 //! | `keys` | the keys, and how to find new ones between two others |
 
 mod chapters;
+mod following;
 mod keys;
 mod moves;
 
@@ -61,13 +63,14 @@ pub struct Section {
 }
 
 /// Each photo of an album once, chapter by chapter. The photos that are in no chapter come last.
-#[derive(Debug)]
+#[derive(Debug, Clone, PartialEq, Eq)]
 pub struct Order {
     chapters: Vec<Chapter>,
     photos: Vec<DatedFile>,
     /// For each chapter, the place in `photos` after its last photo.
     ends: Vec<usize>,
-    has_moved_photos: bool,
+    is_arranged: bool,
+    marks: following::Marks,
 }
 
 /// The photos of one section, while an order is put together.
@@ -128,12 +131,13 @@ impl Order {
             ends.push(photos.len());
         }
         ends.truncate(rest);
-        Order { chapters, photos, ends, has_moved_photos }
+        let is_arranged = has_moved_photos || !chapters.is_empty();
+        Order { chapters, photos, ends, is_arranged, marks: following::Marks::of(album) }
     }
 
     /// Whether the album has a chapter or a moved photo. Until then, lists keep their usual order.
     pub fn is_arranged(&self) -> bool {
-        self.has_moved_photos || !self.chapters.is_empty()
+        self.is_arranged
     }
 
     /// In their order. Some may have no photo.
@@ -160,15 +164,23 @@ impl Order {
     /// The headings of a list that has the photos at these places. No other chapter is in it, so it can be given to outsiders.
     pub fn sections_of(&self, places: impl IntoIterator<Item = usize>) -> Vec<Section> {
         let numbers: Vec<usize> = places.into_iter().map(|place| self.section_at(place)).collect();
-        let section = |equals: &[usize]| {
-            let chapter = self.chapters.get(equals[0]);
-            Section {
-                title: chapter.map(|chapter| chapter.title.clone()),
-                text: chapter.and_then(|chapter| chapter.text.clone()),
-                count: equals.len() as u64,
-            }
-        };
-        numbers.chunk_by(usize::eq).map(section).collect()
+        numbers.chunk_by(usize::eq).map(|equals| self.section(equals[0], equals.len())).collect()
+    }
+
+    /// The headings of a list that has all photos.
+    pub fn all_sections(&self) -> Vec<Section> {
+        let sections =
+            (0..=self.chapters.len()).map(|number| self.section(number, self.places_in(number).len()));
+        sections.filter(|section| section.count > 0).collect()
+    }
+
+    fn section(&self, number: usize, count: usize) -> Section {
+        let chapter = self.chapters.get(number);
+        Section {
+            title: chapter.map(|chapter| chapter.title.clone()),
+            text: chapter.and_then(|chapter| chapter.text.clone()),
+            count: count as u64,
+        }
     }
 }
 
@@ -176,13 +188,6 @@ impl Album {
     /// A quick test. If it is false, [`Order::is_arranged`] is false too.
     pub fn may_be_arranged(&self) -> bool {
         self.has_notes_in(Field::Chapter) || self.has_notes_in(Field::Position)
-    }
-
-    /// As [`Album::entries_mark`], for the chapters and the positions.
-    pub fn order_mark(&self) -> u64 {
-        let totals = [Field::Chapter, Field::Intro, Field::Rank, Field::Position]
-            .map(|field| self.live.notes.totals[field as usize]);
-        totals.iter().fold(0, |mark, total| mark.wrapping_add(total.mark))
     }
 }
 

@@ -51,9 +51,11 @@ impl Order {
             };
 
             let stays = |place: &usize| !moving.contains(&self.photos[*place].file);
-            let low =
-                (places.start..gap).rfind(stays).map(|place| self.key_at(album, place)).unwrap_or_default();
-            let high = (gap..places.end).find(stays).map(|place| self.key_at(album, place));
+            let low = (places.start..gap)
+                .rfind(stays)
+                .map(|place| keys::key_now(album, &self.photos[place]))
+                .unwrap_or_default();
+            let high = (gap..places.end).find(stays).map(|place| keys::key_now(album, &self.photos[place]));
             let keys = pen.keys_between(&low, high.as_deref(), files.len())?;
 
             let chapter = self.chapters.get(section).map(Chapter::id);
@@ -67,15 +69,10 @@ impl Order {
         Ok(in_order_of_files(notes))
     }
 
-    fn section_named(&self, id: Option<&str>) -> usize {
+    pub(super) fn section_named(&self, id: Option<&str>) -> usize {
         let named =
             id.and_then(|id| self.chapters.iter().position(|chapter| chapter.ids().any(|other| other == id)));
         named.unwrap_or(self.chapters.len())
-    }
-
-    fn key_at(&self, album: &Album, place: usize) -> Vec<u8> {
-        let photo = &self.photos[place];
-        album.position_of(&photo.file).key_of(&photo.file).unwrap_or_else(|| keys::key_by_date(album, photo))
     }
 }
 

@@ -140,6 +140,7 @@ fn play(seed: u64) {
 
     for step in 0..60 {
         let member = random.gen_range(0..3);
+        let mut kept = order_of(&all[member].album);
         match random.gen_range(0..20) {
             0..4 => pull(&mut all, member, random.gen_range(0..3)),
             4 => {
@@ -154,6 +155,11 @@ fn play(seed: u64) {
                 play_step(&mut all[member], step, &mut random)
             }
             _ => {}
+        }
+
+        let album = &all[member].album;
+        if kept.is_current(album) || kept.follow_moves(album) {
+            assert_eq!(kept, order_of(album), "an order that is kept equals a new one");
         }
     }
 
@@ -177,4 +183,20 @@ fn random_histories_act_as_plain_lists_and_end_in_one_order() {
         println!("seed {seed}");
         play(seed);
     }
+}
+
+#[test]
+fn an_order_follows_single_moves_and_their_undo() {
+    let mut all = members_with("abcde");
+    let peer = &mut all[0];
+    let mut kept = order_of(&peer.album);
+
+    let steps: [fn(&mut Peer); 4] =
+        [|peer| move_after(peer, "a", "d"), |peer| move_after(peer, "eb", "c"), undo, undo];
+    for step in steps {
+        step(peer);
+        assert!(!kept.is_current(&peer.album) && kept.follow_moves(&peer.album));
+        assert_eq!(kept, order_of(&peer.album));
+    }
+    assert!(!kept.is_arranged());
 }

@@ -1,7 +1,7 @@
 //! Measures moves in a list of 100,000 items, in an album and in Loro's movable list: `scripts/bench/bench_crdt.sh`.
 //!
 //! Each row ends when the replica can say which item stands where the move has put it. The album derives its list from its notes, so
-//! that includes putting the list together again. Loro keeps its list up to date, and signs nothing.
+//! that includes bringing the list up to date. Loro keeps its list up to date, and signs nothing.
 
 use std::sync::Arc;
 use std::time::{Duration, Instant};
@@ -62,7 +62,7 @@ fn ours() -> [Duration; 3] {
             messages.extend(album.author(&author, draft).expect("a move").iter().map(|op| op.bytes().to_owned()));
         });
         writes.push(write);
-        wholes.push(write + timed(|| order = Order::of(&album, &by_date)));
+        wholes.push(write + timed(|| assert!(order.follow_moves(&album))));
     }
 
     let merge = timed(|| {

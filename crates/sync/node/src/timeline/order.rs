@@ -30,26 +30,29 @@ impl std::ops::Deref for AlbumOrder {
 #[derive(Default)]
 pub(super) struct KeptOrder {
     by_date: OnceLock<ByDate>,
-    /// With its [`Album::order_mark`].
-    last: Mutex<Option<(u64, Arc<AlbumOrder>)>>,
+    last: Mutex<Option<Arc<AlbumOrder>>>,
 }
 
 impl AlbumOrder {
     /// In an album that nobody has arranged, the oldest photo comes first.
     pub fn of(node: &Snapshot, album: &Album) -> Arc<Self> {
         let timeline = super::current(node, album);
-        let (kept, mark) = (&timeline.order, album.order_mark());
-        if let Some((_, order)) = kept.last.lock().as_ref().filter(|(known, _)| *known == mark) {
-            return order.clone();
+        let kept = &timeline.order;
+        let last = kept.last.lock().clone();
+        if let Some(last) = last.as_ref().filter(|last| last.is_current(album)) {
+            return last.clone();
         }
 
-        let by_date = kept.by_date.get_or_init(|| ByDate::of(album, timeline.tops()));
-        let order = Arc::new(AlbumOrder {
-            order: Order::of(album, by_date),
-            stacks: timeline.stacks.clone(),
-            places: OnceLock::new(),
+        let followed = last.and_then(|last| {
+            let mut order = last.order.clone();
+            order.follow_moves(album).then_some(order)
         });
-        *kept.last.lock() = Some((mark, order.clone()));
+        let order = followed.unwrap_or_else(|| {
+            Order::of(album, kept.by_date.get_or_init(|| ByDate::of(album, timeline.tops())))
+        });
+
+        let order = Arc::new(AlbumOrder { order, stacks: timeline.stacks.clone(), places: OnceLock::new() });
+        *kept.last.lock() = Some(order.clone());
         order
     }
 
