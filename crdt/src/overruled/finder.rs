@@ -56,7 +56,8 @@ impl<'a> Finder<'a> {
         }
 
         if let Some(removal) = self.end_of_chapter(fact) {
-            return Some(self.describe(fact, None, Cause::Lost, Some(removal.op)));
+            let photo = Some(note_keys(&album.graph, fact).file).filter(|file| *file != THE_ALBUM);
+            return Some(self.describe(fact, photo, Cause::Lost, Some(removal.op)));
         }
 
         let needed_files = self.needed_files(fact)?;

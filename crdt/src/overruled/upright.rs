@@ -1,4 +1,4 @@
-//! Finds the versions that lie on their side, because they were made apart from a turn of their photo, or from its undo.
+//! Finds the versions that lie on their side, because they were made apart from a turn of their photo, or before its undo.
 //!
 //! A turn is a note about one file. Turning a photo writes one for each version that the device knows, and a new version gets that
 //! of its source. If the two happen apart, neither does. Then the note is written afterwards, so older programs show the same.
@@ -33,7 +33,8 @@ impl Album {
                 continue;
             }
 
-            let undo = undos.get(&photo).copied().filter(|undo| self.graph.are_apart(*undo, entry.op));
+            // A version that was made before the undo has the turn that is taken back, whether the undo knew of it or not.
+            let undo = undos.get(&photo).copied().filter(|undo| !self.graph.sees(entry.op, *undo));
             if !self.has_missed_turn(entry, photo, undo.is_some(), &mut imports) {
                 continue;
             }

@@ -19,7 +19,7 @@ fn chapters_are_made_filled_moved_renamed_removed_and_undone() {
     assert_eq!([listed(&alice, "--chapter sea"), listed(&alice, "--chapter none")], ["bc", "a"]);
     assert_eq!([listed(&alice, "--sort date"), listed(&alice, "--reverse -n 2 --offset 1")], ["abcde", "ed"]);
     assert_eq!(run(&alice, "get-images")["images"][2]["chapter"], "Hills");
-    assert_eq!(run(&alice, "search hills")["total"], 2);
+    assert_eq!(["search hills", "search steep"].map(|line| run(&alice, line)["total"].clone()), [2, 2]);
 
     let before = run(&alice, "log")["entries"][0]["id"].as_str().unwrap().to_owned();
     says(&alice, "chapter Hills --before Sea");
@@ -42,7 +42,8 @@ fn chapters_are_made_filled_moved_renamed_removed_and_undone() {
         assert!(log.contains(told), "{told}: {log}");
     }
     assert!(says(&alice, "why a.bmp").contains("to a place in Alps"));
-    assert!(says(&alice, &format!("diff {before}")).contains("Alps"));
+    assert!(says(&alice, "why b.bmp").contains("into Sea, by date, but that chapter is removed"));
+    assert!(says(&alice, &format!("diff {before}")).contains("position  Alps/"));
 
     for _ in 0..6 {
         says(&alice, "undo");
@@ -160,4 +161,27 @@ fn a_mistake_changes_nothing_and_says_why() {
     refused(&bob, &["arrange", "b.bmp", "--first"], "denied");
     assert!(says(&bob, "chapter").contains("Mallorca"));
     assert_eq!(alice.digest(), digest);
+}
+
+#[test]
+fn whoever_fills_a_chapter_that_was_removed_meanwhile_is_told_just_that() {
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob) = (world.home("alice"), world.home("bob"));
+    add_photos(&world, &alice, "ab");
+    says(&alice, "chapter June a.bmp");
+    world.sync(&["alice", "bob"]);
+    assert!(says(&bob, "info a.bmp").contains("chapter   June"));
+
+    let before = run(&bob, "log")["entries"][0]["id"].as_str().unwrap().to_owned();
+    says(&bob, "offline");
+    says(&alice, "chapter June --remove");
+    says(&bob, "chapter June b.bmp");
+    says(&bob, "online");
+    world.sync(&["alice", "bob"]);
+
+    for line in ["log", "log --image b.bmp", "info b.bmp"] {
+        assert!(says(&bob, line).contains("alice removed that chapter"), "{line}");
+    }
+    assert!(says(&bob, &format!("diff {before}")).contains("chapter  June  (removed)"));
 }

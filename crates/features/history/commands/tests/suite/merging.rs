@@ -222,6 +222,22 @@ fn a_version_made_apart_from_the_undo_of_a_turn_is_turned_back() {
 }
 
 #[test]
+fn an_edit_that_was_made_after_a_turn_follows_the_undo_of_that_turn() {
+    let world = World::new();
+    let (alice, bob, _nodes) = trip(&world);
+    alice.ok(&["turn", "a.bmp", "90"]);
+    world.sync(BOTH);
+    let turn_of_version = || bob.json(&["info", "a.bmp"])["versions"][0]["turn"].as_u64().unwrap_or(0);
+
+    bob.ok(&["filter", "a.bmp", "sepia", "--show"]);
+    world.sync(BOTH);
+    assert_eq!(turn_of_version(), 90);
+
+    alice.ok(&["undo"]);
+    wait_for("the turn back", || (turn_of_version() == 0).then_some(()));
+}
+
+#[test]
 fn choosing_the_original_over_its_versions_counts_although_it_shows_already() {
     let world = World::new();
     let (alice, bob, _nodes) = trip(&world);
@@ -236,7 +252,7 @@ fn choosing_the_original_over_its_versions_counts_although_it_shows_already() {
 fn an_undo_names_the_later_work_that_it_touches() {
     let world = World::new();
     let (alice, bob, _nodes) = trip(&world);
-    alice.ok(&["set-date", "a.bmp", "--to", "2001"]);
+    alice.ok(&["set-date", "a.bmp", "--to", "2001-01-01"]);
     world.sync(BOTH);
     bob.ok(&["set-date", "a.bmp", "--shift", "1h"]);
     world.sync(BOTH);

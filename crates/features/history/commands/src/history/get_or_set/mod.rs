@@ -324,6 +324,11 @@ pub(crate) fn names_in_facts<'a>(
         if let (Some(text), Ok(user)) = (fact["user"].as_str(), UserId::deserialize(&fact["user"])) {
             names.insert(text.to_owned(), node.name_of(&user));
         }
+        if let Ok(field) = crdt::note::Field::deserialize(&fact["field"]) {
+            let chapter =
+                album.chapter_in(field, fact["key"].as_str().unwrap_or_default(), fact["value"].as_str());
+            names.extend(chapter.map(|(id, title)| (id.to_owned(), title.to_owned())));
+        }
     }
 
     for (file, name) in album.names_of(&files.keys().copied().collect()) {

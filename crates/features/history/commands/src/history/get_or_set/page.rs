@@ -246,6 +246,12 @@ pub(crate) fn value_text(kind: &str, fact: &Value, names: &BTreeMap<&str, &str>)
         None => format!("#{}", shorten(hash, 9)),
     };
     let image = || fact.get("image").and_then(Value::as_str).map(name_of);
+    // The id of a chapter is a note's whole key, or stands before the slash of a position.
+    let with_title = |key: &str| {
+        let whole = fact.get(key)?.as_str()?;
+        let (id, rest) = whole.split_at(whole.find('/').unwrap_or(whole.len()));
+        Some(shorten(&format!("{}{rest}", names.get(id).unwrap_or(&id)), VALUE_COLUMNS))
+    };
     let pixel_size = || match (number("width"), number("height")) {
         (Some(width), Some(height)) => Some(format!("{width}×{height}")),
         _ => None,
@@ -257,7 +263,10 @@ pub(crate) fn value_text(kind: &str, fact: &Value, names: &BTreeMap<&str, &str>)
         "grant" => vec![text("name"), text("role")],
         "role" => vec![fact.get("user").and_then(Value::as_str).map(name_of), text("role")],
         "chat" => vec![image(), text("text"), text("comment")],
-        "note" => vec![image(), text("field"), text("key"), text("value")],
+        "note" => {
+            let value = with_title("value").unwrap_or_else(|| "(removed)".to_owned());
+            vec![image(), text("field"), with_title("key"), Some(value)]
+        }
         "album" => vec![text("name")],
         "purge" => vec![image()],
         _ => vec![],

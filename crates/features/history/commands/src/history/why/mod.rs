@@ -12,7 +12,7 @@ mod page;
 mod repeated_adds;
 
 use crdt::FactId;
-use crdt::note::{Field, NoteStanding};
+use crdt::note::{Field, Note, NoteStanding};
 use crdt::story::{Scene, SceneAct};
 
 use crate::history::get_or_set::{Actor, list_actors};
@@ -110,6 +110,9 @@ pub struct StoryNote {
     pub key: String,
     pub value: Option<String>,
     pub standing: NoteStanding,
+    /// Whether it puts the photo into a chapter that has been removed.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_chapter_removed: bool,
 }
 
 /// An add or a rating that a removal saw or missed.
@@ -252,7 +255,7 @@ fn event_of_scene(reader: &mut HistoryReader<'_>, scene: Scene) -> StoryEvent {
         }
         SceneAct::Purged { id, live } => about("purged", id, live, event),
         SceneAct::Noted { id, note, standing } => StoryEvent {
-            note: Some(StoryNote { field: note.field, key: note.key, value: note.value, standing }),
+            note: Some(describe_note(reader.album, note, standing)),
             ..about("noted", id, standing == NoteStanding::Counts, event)
         },
         SceneAct::CalledBack => StoryEvent { kind: "called-back".into(), ..event },
@@ -263,6 +266,17 @@ fn event_of_scene(reader: &mut HistoryReader<'_>, scene: Scene) -> StoryEvent {
             StoryEvent { name: Some(name), recipe: Some(recipe), ..about("versioned", id, live, event) }
         }
     }
+}
+
+fn describe_note(
+    album: &Album,
+    Note { image, field, key, value, .. }: Note,
+    standing: NoteStanding,
+) -> StoryNote {
+    // The key of a position is the title that its chapter had then.
+    let names_chapter = field == Field::Position && standing == NoteStanding::Counts && !key.is_empty();
+    let is_chapter_removed = names_chapter && image.is_some_and(|file| album.chapter_of(&file).is_none());
+    StoryNote { field, key, value, standing, is_chapter_removed }
 }
 
 /// Describes adds or ratings by their dots and authors.

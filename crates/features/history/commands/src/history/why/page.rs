@@ -106,6 +106,7 @@ fn noted_text(note: &StoryNote, event: &StoryEvent) -> String {
     let named =
         NamedNote { name: String::new(), hash: None, key: note.key.clone(), value: note.value.clone() };
     let fate = match note.standing {
+        NoteStanding::Counts if note.is_chapter_removed => ", but that chapter is removed",
         NoteStanding::Replaced => ", changed since",
         NoteStanding::Lost => ", but what another wrote meanwhile counts",
         NoteStanding::Void if event.held.is_none() => ", taken back",
