@@ -46,7 +46,7 @@ on() {
   shift
   mkdir -p -m 700 "$WORLD/$name/run" "$config"
   [ -e "$config/config.toml" ] || echo "$SETTINGS" >"$config/config.toml"
-  ip netns exec "$name" env -i PATH="$PATH" HOME="$WORLD/$name" XDG_RUNTIME_DIR="$WORLD/$name/run" \
+  ip netns exec "$name" env -i PATH="$PATH" HOME="$WORLD/$name" XDG_RUNTIME_DIR="$WORLD/$name/run" CALOTYPE_COMPUTER="$name" \
     ${TRACE:+CALOTYPE_LOG="$TRACE"} "$CALOTYPE" --json "$@" </dev/null
 }
 # works NAME COMMAND…: the same for something that has to work; its answer.

@@ -10,6 +10,7 @@ use base64::engine::general_purpose::STANDARD;
 use codec::{Media, Metadata};
 use filters::{Channels, Raster, Samples};
 use serde::{Deserialize, Serialize};
+use versions::finishing::Credits;
 use versions::finishing::{LastTouches, Origin, Resolution, SourceFacts};
 
 use super::filter::{ResultFile, damage_note, result_file};
@@ -40,10 +41,12 @@ struct Source {
     metadata: String,
     /// What is wrong with the source, if it is damaged.
     damaged: Option<String>,
-    /// The last three fields are the result's [`LastTouches`].
+    /// The last four fields are the result's [`LastTouches`].
     dots_per_inch: Option<u16>,
     taken: Option<String>,
     place: Option<(f64, f64)>,
+    #[serde(default)]
+    credits: Credits,
 }
 
 impl Source {
@@ -51,6 +54,7 @@ impl Source {
         LastTouches {
             resolution: self.dots_per_inch.map(Resolution),
             origin: Origin { taken: self.taken.clone(), place: self.place },
+            credits: self.credits.clone(),
             wipes_second_pictures: false,
         }
     }
@@ -79,6 +83,7 @@ pub(super) async fn cut_picture(hash: &str, bands_max: u32, context: &JobContext
         dots_per_inch: touches.resolution.map(|resolution| resolution.0),
         taken: touches.origin.taken,
         place: touches.origin.place,
+        credits: touches.credits,
     };
     let mut bands = Vec::new();
     let row_samples = raster.width as usize * raster.channels.count();

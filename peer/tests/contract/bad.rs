@@ -344,7 +344,7 @@ fn a_full_disk() {
         run register alice --password-file pw && run create-album trip && run add-image small.bmp || exit 1\n\
         run add-image big.bmp --json; echo \"exit $?\"\n\
         run get-images --json && run rate-image small.bmp 3\n\
-        mount -o remount,ro disk; run list --json; echo \"exit $?\"\n\
+        mount -o remount,ro disk; run rate-image small.bmp 4 --json; echo \"exit $?\"\n\
         rm -rf bob; mkdir bob && mount -o bind,ro disk bob; \"$0\" --home bob/home list --json; echo \"exit $?\"\n";
     let mut command = Command::new("unshare");
     command.env_clear().current_dir(inner.get_current_dir().unwrap());

@@ -189,3 +189,62 @@ fn all_albums_are_exported_from_a_full_disk() {
         assert_eq!(bob.json(&["export", "out", "--all-albums"])["albums"][0]["written"], 2);
     });
 }
+
+/// Bob has two photos, and no node runs.
+fn bob_with_photos(world: &World) -> Home<'_> {
+    let bob = world.home("bob");
+    photos(world, 2);
+    bob.ok(&["register", "bob", "--password-file", "pw"]);
+    bob.ok(&["create-album", "trip"]);
+    bob.ok(&["add-image", "photos"]);
+    bob
+}
+
+fn assert_photos_come_out(world: &World, bob: &Home<'_>) {
+    assert_eq!(bob.names(), ["0.bmp", "1.bmp"]);
+    for line in [
+        "export exact", "export small --size 100", "export named --as page-#", "export tree --all-albums",
+        "save 0.bmp one.bmp", "backup stick",
+    ] {
+        bob.ok(&Vec::from_iter(line.split(' ')));
+    }
+    assert!(world.path("small/1.jpg").exists() && world.path("named/page-2.bmp").exists());
+
+    let rescued = world.home("rescued");
+    rescued.ok(&["restore-backup", "stick"]);
+    rescued.ok(&["export", "back", "--album", "trip"]);
+    assert!(!rescued.ok(&["status"]).contains("/online"));
+    for name in ["exact/0.bmp", "one.bmp", "back/0.bmp"] {
+        assert!(
+            std::fs::read(world.path(name)).unwrap() == std::fs::read(world.path("photos/0.bmp")).unwrap(),
+            "{name}"
+        );
+    }
+}
+
+#[test]
+fn photos_come_off_a_full_disk() {
+    with_small_disk(|world| {
+        let bob = bob_with_photos(world);
+        fill(world, 0);
+        assert_eq!(bob.names().len(), 2);
+
+        // That has used up the home's reserve, and another program takes the room.
+        std::fs::rename(world.path("bob/filler"), world.path("bob/first-filler")).unwrap();
+        fill(world, 0);
+        assert_photos_come_out(world, &bob);
+    });
+}
+
+#[test]
+fn photos_come_off_a_read_only_disk() {
+    with_small_disk(|world| {
+        let bob = bob_with_photos(world);
+        let remount = Command::new("mount").args(["-o", "remount,bind,ro"]).arg(world.path("bob")).status();
+        assert!(remount.unwrap().success());
+
+        let change = bob.run(&["rate-image", "0.bmp", "5"], "");
+        assert!(change.code != 0 && change.err.contains("its disk is read-only"), "{change:?}");
+        assert_photos_come_out(world, &bob);
+    });
+}

@@ -73,7 +73,9 @@ pub use encode::{
 pub use error::CodecError;
 pub use exif::Camera;
 pub use large_size::long_side_for;
-pub use location::{FilmChanges, FilmNotes, Stripped, strip_location, without_location};
+pub use location::{
+    CorrectedFilm, FilmChanges, FilmCorrections, FilmNotes, Stripped, strip_location, without_location,
+};
 pub use media::{HEAD_BYTES, Media, file_name_endings, refused_media_name};
 pub use moment::Moment;
 pub use preview::{PREVIEW_SIDE_MAX, preview, preview_with_profile, preview_within};

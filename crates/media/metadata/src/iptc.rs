@@ -62,8 +62,9 @@ fn texts(bytes: &[u8], wanted: [u8; 2]) -> impl Iterator<Item = String> {
 pub(crate) fn write_for_others(ForOthers { origin, caption, credits, .. }: &ForOthers) -> Option<Vec<u8>> {
     let date = origin.date_digits();
     let mut texts: Vec<([u8; 2], &str)> = Vec::new();
-    if let Some((day, time)) = date.split_at_checked("19740817".len()) {
-        texts.extend([(DAY_TAKEN, day), (TIME_TAKEN, time)]);
+    // The format has no way to say a decade.
+    if let Some((day, time)) = date.split_at_checked("19740817".len()).filter(|(day, _)| *day != "00000000") {
+        texts.extend([(DAY_TAKEN, day), (TIME_TAKEN, time)].into_iter().filter(|(_, text)| !text.is_empty()));
     }
     texts.extend(credits.creators.iter().map(|name| (BY_LINE, name.as_str())));
     texts.extend(credits.rights.as_deref().map(|rights| (COPYRIGHT_NOTICE, rights)));

@@ -1,7 +1,7 @@
 //! The one way to finish a picture that is written for other programs: by an export, a download, `apply` or the lab.
 //!
 //! The encoders pass on only the EXIF and XMP that the decoder found, since a version must have the same bytes on every computer.
-//! [`LastTouches`] adds the rest afterwards: the resolution, the date and the place. It also removes pictures that an edit has cut.
+//! [`LastTouches`] adds the rest afterwards: the resolution, the date, the place and the credits. It also removes pictures that an edit has cut.
 
 use std::fs::File;
 use std::io::{self, Cursor, Read, Seek, SeekFrom, Write as _};
@@ -11,8 +11,9 @@ use codec::{Media, Probe, Shot};
 use filters::Recipe;
 pub use filters::edit::{has_cut, has_hide};
 use messages::{Code, Failure};
+pub use metadata::Credits;
 pub use metadata::rewrite::{ForOthers, Origin, Resolution, without_people};
-use metadata::rewrite::{header_len, wipe_second_pictures};
+use metadata::rewrite::{header_len, wipe_second_pictures, with_credits};
 
 /// Places that differ by fewer degrees are the same. It is about 10 cm.
 const SAME_PLACE_DEGREES: f64 = 1e-6;
@@ -46,15 +47,20 @@ pub fn read_place(mut file: impl Read + Seek) -> Option<(f64, f64)> {
 }
 
 /// What the file of a picture states, and its decoder does not tell.
-#[derive(Debug, Clone, Copy, Default)]
+#[derive(Debug, Clone, Default)]
 pub struct SourceFacts {
+    pub credits: Credits,
     pub resolution: Option<Resolution>,
     pub place: Option<(f64, f64)>,
 }
 
 impl SourceFacts {
     pub fn read(mut file: impl Read + Seek) -> SourceFacts {
-        SourceFacts { resolution: Resolution::read(&mut file), place: read_place(&mut file) }
+        SourceFacts {
+            credits: Credits::read(&mut file),
+            resolution: Resolution::read(&mut file),
+            place: read_place(&mut file),
+        }
     }
 
     pub fn of_bytes(file: &[u8]) -> SourceFacts {
@@ -67,12 +73,14 @@ impl SourceFacts {
 pub struct LastTouches {
     pub resolution: Option<Resolution>,
     pub origin: Origin,
+    /// The file gets those that it lacks.
+    pub credits: Credits,
     /// Whether to overwrite the previews in the metadata. The maker's notes go with them, from which photo programs read the lens.
     pub wipes_second_pictures: bool,
 }
 
 impl LastTouches {
-    /// For a copy of a picture that has the same date, place and resolution. `probe` is that of the source.
+    /// For a copy of a picture that has the same date, place, credits and resolution. `probe` is that of the source.
     pub fn like_source(source: SourceFacts, probe: &Probe) -> LastTouches {
         // The decoders pass on the EXIF of all other formats.
         let loses_exif = probe.media == Media::Tiff || probe.media.is_raw();
@@ -80,7 +88,12 @@ impl LastTouches {
             true => Origin { taken: probe.taken.clone(), place: source.place },
             false => Origin::default(),
         };
-        LastTouches { resolution: source.resolution, origin, wipes_second_pictures: false }
+        LastTouches {
+            resolution: source.resolution,
+            origin,
+            credits: source.credits,
+            wipes_second_pictures: false,
+        }
     }
 
     /// The same for what a recipe makes of a picture.
@@ -96,13 +109,14 @@ impl LastTouches {
         }
 
         let file = self.origin_missing_in(&file).written_into(&file).unwrap_or(file);
+        let file = with_credits(file, &self.credits);
         self.own_resolution().and_then(|resolution| resolution.written_into(&file)).unwrap_or(file)
     }
 
     /// The same for a file that is written already. Of a JPEG or a PNG, only the headers are held in memory.
     pub fn give_to_file(&self, mut file: File) -> io::Result<()> {
-        if self.own_resolution().is_none() && self.origin == Origin::default() && !self.wipes_second_pictures
-        {
+        let says_nothing = self.origin == Origin::default() && self.credits == Credits::default();
+        if says_nothing && self.own_resolution().is_none() && !self.wipes_second_pictures {
             return Ok(());
         }
 

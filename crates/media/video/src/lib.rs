@@ -15,6 +15,7 @@ mod playing_copy;
 mod raw_preview;
 mod reader;
 mod sound_track;
+mod stream_copy;
 mod track;
 mod writer;
 
@@ -34,6 +35,7 @@ pub use origin::FilmOrigin;
 pub use playing_copy::make_playing_copy;
 pub use raw_preview::RawPreview;
 pub use reader::{VideoReader, first_frame};
+pub use stream_copy::copy_streams;
 pub use track::Track;
 pub use writer::{SoundSource, VideoWriter};
 

@@ -37,10 +37,15 @@ impl FilmOrigin {
         FilmOrigin { place: None, ..self }
     }
 
-    /// The metadata for a picture of this film. If the film has only UTC, the picture gets this computer's time, as in an album.
-    pub fn for_picture(&self) -> codec::Metadata {
+    /// `YYYY-MM-DDTHH:MM:SS`. If the film has only UTC, it is this computer's time, as in an album.
+    pub(crate) fn local_time(&self) -> Option<String> {
         let local = self.local.or_else(|| Some(TimeZone::system().to_datetime(self.utc?)));
-        let origin = Origin { taken: local.map(|time| time.to_string()), place: self.place };
+        local.map(|time| time.to_string())
+    }
+
+    /// The metadata for a picture of this film.
+    pub fn for_picture(&self) -> codec::Metadata {
+        let origin = Origin { taken: self.local_time(), place: self.place };
         codec::Metadata { exif: origin.to_exif(), ..codec::Metadata::default() }
     }
 

@@ -136,6 +136,10 @@ pub fn explain_home_error(error: &HomeError) -> Failure {
             let hint = "connect its disk; to keep photos on another disk, move the whole home there, and name it with --home";
             return Failure::new(Code::Denied, message, hint);
         }
+        HomeError::Io { source, .. } if source.kind() == std::io::ErrorKind::ReadOnlyFilesystem => (
+            Code::Denied,
+            "its disk is read-only; `calotype get-images`, `export` and `backup` still work, and all else does in a copy of the home on another disk",
+        ),
         _ => (Code::Denied, "check the folder's owner and permissions"),
     };
     Failure::new(code, error.to_string(), hint)

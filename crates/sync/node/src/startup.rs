@@ -161,6 +161,7 @@ async fn start_node(
         sign_in(&handle).await?;
     }
     let chores = match handle.with(|node| node.whole_home()).await? {
+        _ if home.is_copy_for_reading() => spawn(async {}),
         Some(whole_home) => spawn(keep_running(start_chores(&handle, whole_home).await?)),
         None => spawn(load_rest_when_needed(handle.clone())),
     };
@@ -174,6 +175,7 @@ async fn start_node(
     let mapping_task =
         spawn(traced("port mapping", open_port::keep_mapping(handle.clone(), stop_mapping.clone())));
     let peer_address = handle.with(|node| node.net.as_ref().map(Net::local_addr)).await?;
+    let runs_all_tasks = runs_all_tasks && !home.is_copy_for_reading();
     let features = if runs_all_tasks { feature::start_tasks(handle.clone()).await } else { spawn(async {}) };
     Ok(RunningNode {
         home,

@@ -73,16 +73,16 @@ impl Photo {
         Target { hash: self.hash.clone(), name: self.name.clone() }
     }
 
-    /// As `2024-07-14`.
+    /// As `2024-07-14`, or less if no more is known.
     pub(crate) fn day(&self) -> Option<&str> {
-        self.taken.as_deref()?.get(..10)
+        self.taken.as_deref()?.split('T').next()
     }
 
     /// As `Sun 14 Jul 2024`.
     pub(crate) fn day_text(&self) -> String {
         match self.day().and_then(|day| day.parse::<jiff::civil::Date>().ok()) {
             Some(date) => date.strftime("%a %-d %b %Y").to_string(),
-            None => "No date".to_owned(),
+            None => self.day().unwrap_or("No date").to_owned(),
         }
     }
 

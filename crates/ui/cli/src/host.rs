@@ -15,8 +15,8 @@ use crate::api::{Code, Failure, Prompt, PromptFacts, Request, Result, Unsent};
 use crate::cli::ParsedLine;
 use crate::cli::names::Spelling;
 use crate::cli::properties::album_in_hints;
-use crate::missing_home;
 use crate::ui::Ui;
+use crate::{missing_home, read_only_home};
 use commands_core::command::AlbumInHints;
 use commands_core::command::DoorTask;
 use commands_core::control::{Control, suspended_failure};
@@ -57,6 +57,8 @@ pub struct Host {
     job_notices: Option<JobNotices>,
     /// The temporary folder in which the node runs, if the home is missing.
     stand_in: Option<tempfile::TempDir>,
+    /// The same if the home cannot be written.
+    _copy_for_reading: Option<tempfile::TempDir>,
 }
 
 impl Host {
@@ -77,6 +79,7 @@ impl Host {
                     notifier: None,
                     job_notices: None,
                     stand_in: None,
+                    _copy_for_reading: None,
                 });
             }
             // `start_choices` says whether the user named a central server, and whether the local network may connect.
@@ -95,6 +98,7 @@ impl Host {
                         job_notices: Some(JobNotices::new(running.handle(), settings)),
                         own_node: Some(running),
                         stand_in: None,
+                        _copy_for_reading: None,
                     });
                 }
                 // Another process is just opening or closing the home.
@@ -127,12 +131,24 @@ impl Host {
 
     /// As [`Host::open_for`], if no other task follows. A node of our own may then load only the task's album.
     pub async fn open_only_for(task: &DoorTask, settings: &Settings) -> Result<Self> {
-        match task.only_album() {
+        let opened = match task.only_album() {
             Some(need) if !missing_home::is_missing(&settings.home.value) => {
                 Host::open_with(settings, Some(need)).await
             }
             _ => Host::open_for(task, settings).await,
+        };
+
+        let cannot_write = |failure: &Failure| {
+            failure.code == Code::DiskFull || store::Home::is_read_only(&settings.home.value)
+        };
+        if !(read_only_home::only_reads(task) && opened.as_ref().is_err_and(cannot_write)) {
+            return opened;
         }
+
+        let (folder, in_copy) = read_only_home::copy(settings)?;
+        warn(read_only_home::NOTE, settings);
+        let host = Box::pin(Host::open(&in_copy)).await?;
+        Ok(Host { _copy_for_reading: Some(folder), ..host })
     }
 
     /// What people have to be told with each answer, if the node's home only stands in for a missing one.

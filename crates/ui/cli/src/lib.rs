@@ -25,6 +25,7 @@ pub use commands_core::control;
 pub use commands_core::edits;
 pub mod host;
 mod missing_home;
+mod read_only_home;
 mod registry;
 pub mod resolver;
 pub use commands_core::rights;

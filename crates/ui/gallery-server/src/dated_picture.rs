@@ -35,7 +35,7 @@ pub(crate) async fn with_date(request: Request, next: Next) -> Outcome {
     let jpeg = to_bytes(body, usize::MAX).await;
     let jpeg = jpeg.map_err(|error| Failure::new(Code::Internal, error.to_string(), "please report this"))?;
 
-    let origin = Origin { taken: Some(taken.second), place: None };
+    let origin = Origin { taken: Some(crdt::note::RoughDate::told(&taken.second)), place: None };
     let dated = LastTouches { origin, ..LastTouches::default() }.give_to(jpeg.to_vec());
     Ok(Answer::from_parts(head, Body::from(dated)))
 }

@@ -9,10 +9,11 @@ use axum::body::Bytes;
 use axum::extract::FromRequestParts;
 use axum::http::request::Parts;
 use cli::api::Command as _;
-use codec::FilmChanges;
+use cli::api::SentFilm;
 use crdt::id::BlobHash;
 use metadata::NameMask;
 use node::ids::Hex;
+use std::sync::Arc;
 
 use super::node_connection::NodeConnection;
 use cli::api::{CheckedRange, Code, Failure, FindFiles, ReadRange, Result, StoredFile, StoredFiles};
@@ -90,7 +91,7 @@ pub(crate) struct RangeReader<'a> {
     /// What is left to read.
     range: Range<u64>,
     mask: Option<&'a NameMask>,
-    changes: Option<&'a FilmChanges>,
+    film: Option<&'a Arc<SentFilm>>,
 }
 
 impl<'a> RangeReader<'a> {
@@ -100,15 +101,15 @@ impl<'a> RangeReader<'a> {
         hash: Hex<BlobHash>,
         range: Range<u64>,
     ) -> Self {
-        RangeReader { node, album, hash, range, mask: None, changes: None }
+        RangeReader { node, album, hash, range, mask: None, film: None }
     }
 
     pub(crate) fn through(self, mask: &'a NameMask) -> Self {
         RangeReader { mask: Some(mask), ..self }
     }
 
-    pub(crate) fn changed_by(self, changes: Option<&'a FilmChanges>) -> Self {
-        RangeReader { changes, ..self }
+    pub(crate) fn changed_to(self, film: Option<&'a Arc<SentFilm>>) -> Self {
+        RangeReader { film, ..self }
     }
 
     pub(crate) async fn into_bytes(mut self) -> Result<Vec<u8>> {
@@ -124,7 +125,15 @@ impl<'a> RangeReader<'a> {
         if self.range.is_empty() {
             return Ok(None);
         }
-        let (offset, len) = (self.range.start, self.range.end - self.range.start);
+        let stored_end = self.film.map_or(self.range.end, |film| film.kept_len().min(self.range.end));
+        if let Some(film) = self.film.filter(|_| self.range.start >= stored_end).cloned() {
+            let range = self.range.clone();
+            let bytes = run_blocking(move || film.read_end(range)).await?.map_err(|_| damaged_failure())?;
+            self.range.start += bytes.len() as u64;
+            return Ok(Some(bytes.into()));
+        }
+
+        let (offset, len) = (self.range.start, stored_end - self.range.start);
         for _ in 0..READ_TRIES {
             let request = ReadRange { hash: self.hash, offset, len }.in_album(Some(self.album.into()));
             let checked: CheckedRange = self.node.ask(request).await?;
@@ -137,8 +146,8 @@ impl<'a> RangeReader<'a> {
                 if let Some(mask) = self.mask {
                     mask.apply(offset, &mut bytes);
                 }
-                if let Some(changes) = self.changes {
-                    changes.apply_to(offset, &mut bytes);
+                if let Some(film) = self.film {
+                    film.changes().apply_to(offset, &mut bytes);
                 }
                 self.range.start += bytes.len() as u64;
                 return Ok(Some(bytes.into()));

@@ -19,7 +19,7 @@ test("an exported album has a timeline, a viewer and films", async ({ page, samp
   const tile = (name) => page.getByRole("link", { name, exact: true });
   const viewer = page.getByRole("dialog");
   await page.goto(address);
-  await expect(page.locator("header")).toHaveText(/Summers\s*Where we were when it was warm\s*33 photos and 1 video · 2019–2024/);
+  await expect(page.locator("header").first()).toHaveText(/Summers\s*Where we were when it was warm\s*33 photos and 1 video · 2019–2024/);
   await expect(page.getByRole("heading", { level: 2 }).first()).toHaveText("July 2024");
   await expect(page.getByRole("heading", { level: 3 }).first()).toHaveText(/Sun,? 14 Jul/);
   const firstRow = await page.locator("#timeline > :has(.tile)").first().locator(".tile").all();

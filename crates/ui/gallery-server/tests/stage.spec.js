@@ -110,7 +110,7 @@ test("the next vote starts from the kept result, in the editor too", async ({ pa
   await button(page, "Let all vote").press("Enter");
 
   await proposal(page, "Sepia").click();
-  await expectHeading(page, /lake\.crop-0-0-200-200\.jpg/);
+  await expectHeading(page, "Edit together lake.jpg");
   await button(page, "Keep it").click();
   await expect.poll(shownName).toBe("lake.crop-0-0-200-200+sepia.jpg");
   await expectPictures(page);

@@ -310,3 +310,21 @@ test("what others add moves nothing on the screen, and is new until seen @deskto
   await expect(next.getByText("44 photos")).toBeVisible();
   await expect(next.getByText(/new since your last visit/)).toBeHidden();
 });
+
+test("a date may be only a decade, and its dialog does not make a day of it", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: DAYS.slice(0, 1) });
+  await open(alice, `#/album/${album.id}`);
+  const rough = page.getByLabel("Or only roughly");
+
+  await page.getByRole("button", { name: /^Choose all of/ }).click();
+  await press(page, "Change the date");
+  await rough.fill("1960s");
+  await press(page, "Change");
+  await expect(tile(page, "a.jpg")).toHaveAccessibleName(/^a.jpg, 1960s/);
+
+  await page.reload();
+  await press(page, "Choose all of 1960s");
+  await press(page, "Change the date");
+  await expect(rough).toHaveValue("1960s");
+  await expect(page.getByLabel("Day", { exact: true })).toHaveValue("");
+});

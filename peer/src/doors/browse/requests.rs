@@ -264,7 +264,7 @@ fn to_photo(entry: ImageEntry, is_stacked: bool) -> Photo {
         hash: entry.hash.hex(),
         name: entry.name,
         author: entry.author,
-        taken: entry.taken,
+        taken: entry.taken_roughly.or(entry.taken),
         caption: entry.caption.flatten(),
         chapter: entry.chapter.map(|chapter| terminal::shorten(&chapter, CHAPTER_COLUMNS)),
         recipe: entry.recipe,

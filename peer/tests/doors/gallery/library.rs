@@ -72,6 +72,28 @@ fn a_download_has_the_names_the_credit_and_the_quality_that_an_export_has() {
 }
 
 #[test]
+fn a_corrected_film_is_downloaded_as_it_is_saved_and_in_any_range() {
+    let world = World::new();
+    let home = alone(&world);
+    let film = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/media/codec/tests/media/h264-rotated.mp4");
+    home.ok(&["add-image", film, "--as", "a.mp4"]);
+    home.ok(&["turn", "a.mp4", "90"]);
+    home.ok(&["set-place", "a.mp4", "--to", "46.5,7.25"]);
+    home.ok(&["save", "a.mp4", "saved.mp4"]);
+    let saved = std::fs::read(world.path("saved.mp4")).unwrap();
+    assert!(saved != std::fs::read(film).unwrap());
+
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+    let request = json!({"images": these(&home, &["a.mp4"]), "finished": true});
+    let ready = browser.post("api/download", JSON, request.to_string().as_bytes()).json();
+
+    let path = ready["path"].as_str().unwrap();
+    assert!(browser.get(path).body == saved);
+    browser.assert_ranges(path, &saved);
+}
+
+#[test]
 fn a_film_loses_its_place_in_a_download_as_in_an_export() {
     let world = World::new();
     let home = alone(&world);

@@ -133,3 +133,8 @@ pub fn persist(temp: NamedTempFile, to: &Path) -> io::Result<()> {
 pub fn path_of_bytes(bytes: &[u8]) -> &Path {
     Path::new(OsStr::from_bytes(bytes))
 }
+
+/// Makes a symbolic link to a folder.
+pub fn link_folder(folder: &Path, link: &Path) -> io::Result<()> {
+    std::os::unix::fs::symlink(folder, link)
+}

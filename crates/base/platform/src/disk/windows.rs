@@ -240,6 +240,11 @@ pub fn path_of_bytes(bytes: &[u8]) -> &Path {
     Path::new(std::str::from_utf8(bytes).unwrap_or_default())
 }
 
+/// Makes a symbolic link to a folder. That needs the developer mode, or an administrator.
+pub fn link_folder(folder: &Path, link: &Path) -> io::Result<()> {
+    std::os::windows::fs::symlink_dir(folder, link)
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;

@@ -314,4 +314,22 @@ fn names_text(verb: &str, first_names: &[String], count: u64, counted: String) -
 pub struct RemovedEntry {
     pub name: String,
     pub hash: Hex<BlobHash>,
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_version: bool,
+}
+
+impl RemovedEntry {
+    pub fn of(view: crdt::ImageView) -> Self {
+        RemovedEntry {
+            name: view.name,
+            hash: view.image.hash.into(),
+            is_version: view.image.version.is_some(),
+        }
+    }
+
+    /// The names for a message. Those of versions are made of their recipes, so they are left out unless there is no other.
+    pub fn names_for_people<'a>(entries: impl Iterator<Item = &'a Self> + Clone) -> Vec<String> {
+        let has_original = entries.clone().any(|entry| !entry.is_version);
+        entries.filter(|entry| !(has_original && entry.is_version)).map(|entry| entry.name.clone()).collect()
+    }
 }

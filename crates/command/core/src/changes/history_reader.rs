@@ -189,7 +189,8 @@ impl<'a> HistoryReader<'a> {
             images: images.into_iter().map(|entry| named_image(&self.image_names, entry)).collect(),
         };
         let purged_names = |files: Vec<BlobHash>, count| {
-            let image = |file: &BlobHash| RemovedEntry { name: String::new(), hash: file.into() };
+            let image =
+                |file: &BlobHash| RemovedEntry { name: String::new(), hash: file.into(), is_version: false };
             PurgedNames { count: count as u64, images: files.iter().map(image).collect() }
         };
         match deed {

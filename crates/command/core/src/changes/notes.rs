@@ -1,6 +1,7 @@
 //! Puts notes into words, for `/log`, `/undo` and `/why`: captions, tags, comments, new names, dates and the like.
 
 use super::effects::NAMED_MAX;
+use crate::selection::entries::taken_text;
 use crdt::note::people::{HIDDEN, NO};
 use crdt::note::{Field, Note};
 use node::photos::PhotoCount;
@@ -181,7 +182,7 @@ pub fn note_text(field: Field, note: &NamedNote, image: &str) -> String {
             format!("renamed {} to {name}", if image == name { &key } else { image })
         }
         (Field::Name, None) => format!("gave {key} its first name again"),
-        (Field::Taken, Some(time)) => format!("set the date of {image} to {}", time.replace('T', " ")),
+        (Field::Taken, Some(time)) => format!("set the date of {image} to {}", taken_text(&time)),
         (Field::Taken, None) => format!("gave {image} the date of the file again"),
         (Field::Place, Some(degrees)) => {
             format!("set the place of {image} to {}", degrees.replace(',', ", "))

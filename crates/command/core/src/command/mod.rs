@@ -133,6 +133,9 @@ pub trait Command: Debug + Clone + Serialize + DeserializeOwned + Send + Sync + 
     /// change an album: `logout`, for example, changes something on this machine.
     const ONLY_LOOKS: bool = false;
 
+    /// Whether it only copies from the home to another place. Like one that only looks, it works if the home's disk is read-only.
+    const ONLY_COPIES_OUT: bool = false;
+
     /// As `ONLY_LOOKS`, for commands where that depends on their arguments.
     fn only_looks(&self) -> bool {
         Self::ONLY_LOOKS

@@ -230,6 +230,7 @@ pub trait AnyCommand: Any + Debug + Send + Sync {
     fn is_awaited_after_stop(&self) -> bool;
     fn pauses_background_work(&self) -> bool;
     fn only_looks(&self) -> bool;
+    fn only_copies_out(&self) -> bool;
     fn changes(&self) -> bool;
     fn album_in_arguments(&self) -> Option<&str>;
     fn selection(&mut self) -> Option<&mut SelectFlags>;
@@ -297,6 +298,10 @@ impl<C: Command> AnyCommand for C {
 
     fn only_looks(&self) -> bool {
         Command::only_looks(self)
+    }
+
+    fn only_copies_out(&self) -> bool {
+        C::ONLY_COPIES_OUT
     }
 
     fn changes(&self) -> bool {

@@ -1,5 +1,6 @@
 //! The flag `--all-albums`, and the albums that a request's label then stands for.
 
+use crdt::note::RoughDate;
 use node::photos::{Photos, library};
 use std::collections::HashMap;
 
@@ -193,6 +194,7 @@ impl<'a> Shelf<'a> {
         let photo = self.photo(file);
         entry.turn = self.photo(top).turn_of(album, &file);
         entry.taken = photo.taken();
+        entry.taken_roughly = entry.taken.as_deref().and_then(RoughDate::of).map(|date| date.to_string());
         if let Some(caption) = photo.noted(Field::Caption) {
             entry.caption = Some(Some(caption.to_owned()));
         }

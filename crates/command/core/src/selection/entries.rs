@@ -1,5 +1,6 @@
 //! Texts about images in lists: their rating, what is special about them, and which part of a list is shown.
 
+use crdt::note::RoughDate;
 use node::photos::PhotoCount;
 use terminal::table::Cell;
 
@@ -20,8 +21,13 @@ pub fn word_lines(text: &str) -> impl Iterator<Item = String> {
 }
 
 /// The day on which an image was taken, or `-`.
-pub fn day_text(taken: Option<&str>) -> &str {
-    taken.map_or("-", |taken| taken.get(..10).unwrap_or(taken))
+pub fn day_text(taken: Option<&str>) -> String {
+    taken.map_or("-".to_owned(), |taken| RoughDate::told(taken).chars().take(10).collect())
+}
+
+/// The same with the time of day, if that is known: `2024-07-14 18:30:05`.
+pub fn taken_text(taken: &str) -> String {
+    RoughDate::told(taken).replacen('T', " ", 1)
 }
 
 /// The mean and the number of ratings: `4.50 (2)`, or `-` if nobody has rated the image.

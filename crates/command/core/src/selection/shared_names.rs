@@ -88,7 +88,7 @@ fn describe(node: &Snapshot, album: &Album, view: &ImageView) -> String {
     let name = quote_if_needed(&unique_name(album, view));
     let author = shorten(&node.name_of(&view.added_by), USER_NAME_COLUMNS);
     let date = view.image.taken.clone().unwrap_or_else(|| rfc3339(view.image.at));
-    let day = clean(date.split('T').next().unwrap_or_default());
+    let day = clean(&super::entries::day_text(Some(&date))).to_string();
     let place = if album.image(&view.id).is_none() { ", in the trash" } else { "" };
     format!("{} ({author}, {day}{place})", clean(&name))
 }

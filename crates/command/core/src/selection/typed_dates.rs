@@ -1,5 +1,6 @@
 //! Reads dates as people type them: a year, a month, a day or a time, and the spans of `--taken`.
 
+use crdt::note::RoughDate;
 use jiff::civil::DateTime;
 
 use crate::prelude::*;
@@ -20,7 +21,14 @@ impl TakenChoice {
             (TakenChoice::None, taken) => taken.is_none(),
             (_, None) => false,
             (TakenChoice::Between { first, last }, Some(taken)) => {
-                taken >= first.as_str() && (taken <= last.as_str() || taken.starts_with(last.as_str()))
+                let is_between = |time: &str| {
+                    time >= first.as_str() && (time <= last.as_str() || time.starts_with(last.as_str()))
+                };
+                let Some(rough) = RoughDate::of(taken) else { return is_between(taken) };
+
+                let text =
+                    |day: u32| format!("{:04}-{:02}-{:02}T12", day / 10_000, day / 100 % 100, day % 100);
+                rough.days().into_iter().all(|day| is_between(&text(day)))
             }
         }
     }
@@ -32,6 +40,9 @@ pub(crate) fn parse_taken(text: &str) -> Result<TakenChoice, String> {
     }
     let forms = "write 2024, 2024-07, 2024-07-14, a span such as 2024-07..2024-08 or ..1999, or none";
     let end = |text: &str| if text.trim().is_empty() { Some(String::new()) } else { beginning_of_time(text) };
+    if let Some(RoughDate::Decade(year)) = RoughDate::parse(text) {
+        return Ok(TakenChoice::Between { first: year.to_string(), last: (year + 9).to_string() });
+    }
     let (first, last) = text.split_once("..").unwrap_or((text, text));
     let (first, last) = end(first).zip(end(last)).filter(|_| !text.trim().is_empty()).ok_or(forms)?;
     match first > last && !first.starts_with(&last) {
@@ -40,9 +51,11 @@ pub(crate) fn parse_taken(text: &str) -> Result<TakenChoice, String> {
     }
 }
 
+/// Returns the beginning of a time, or a decade such as `1960s`.
 pub fn parse_date(text: &str) -> Result<String, String> {
-    let forms = "write 1974, 1974-08, 1974-08-17 or '1974-08-17 18:30', with a day that the calendar has";
-    beginning_of_time(text).ok_or(forms.to_owned())
+    let forms =
+        "write 1970s, 1974, 1974-08, 1974-08-17 or '1974-08-17 18:30', with a day that the calendar has";
+    beginning_of_time(text).or_else(|| find::words::date_in_words(text)).ok_or(forms.to_owned())
 }
 
 /// The first moment of a year, a month or the like, given as the beginning of a time.
@@ -82,7 +95,18 @@ mod tests {
         for typed in ["2024-07-04", "2024-7-4", "2024/07/04", "2024:07:04", "4.7.2024", " 2024.07.04 "] {
             assert_eq!(parse_date(typed).as_deref(), Ok("2024-07-04"), "{typed}");
         }
-        assert_eq!(parse_date("1965").as_deref(), Ok("1965"));
+        for (typed, date) in [
+            ("1965", "1965"),
+            ("about 1965", "1965"),
+            ("July 1972", "1972-07"),
+            ("the 1960s", "1960s"),
+            ("4 July 2024", "2024-07-04"),
+        ] {
+            assert_eq!(parse_date(typed).as_deref(), Ok(date), "{typed}");
+        }
+        assert!(
+            ["July", "31 June 2024", "summer 1972", "1965s"].iter().all(|typed| parse_date(typed).is_err())
+        );
         assert_eq!(parse_date("2024:07:04 8:05").as_deref(), Ok("2024-07-04T08:05"));
         let wrong =
             ["", "24", "0024", "7/4/2024", "2023-02-29", "2024-13", "2024-07 18:00", "2024-07-04 25:00"];

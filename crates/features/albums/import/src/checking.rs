@@ -81,7 +81,10 @@ impl Import {
                 }
             }
         };
-        let taken = decoded.taken.or_else(|| self.words.date_entry(&path, decoded.changed));
+        let taken = self
+            .words
+            .own_date(&path, decoded.taken)
+            .or_else(|| self.words.date_entry(&path, decoded.changed));
         let preview = |bytes: &Vec<u8>| Preview { hash: hash_of(bytes), size: bytes.len() as u64 };
         let image = Image {
             name,

@@ -104,6 +104,7 @@ impl Command for Backup {
     const NAME: &str = "backup";
     const ACCESS: Access = Access::Local;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_COPIES_OUT: bool = true;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     type Scope = OfHome;

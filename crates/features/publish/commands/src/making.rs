@@ -18,7 +18,7 @@ use tokio::sync::Mutex;
 use crate::edition::Edition;
 use crate::space::WebSpace;
 use albums_commands::images::export_web::making::{Fetcher, LARGE_SIDE, SMALL_SIDE};
-use albums_commands::images::finished::{AlbumWords, FileRecipient, Finishing};
+use albums_commands::images::finished::{FileRecipient, Finishing};
 use albums_commands::images::purpose::ExportPurpose;
 use albums_commands::images::turning::turned;
 use commands_core::common::transfers;
@@ -138,7 +138,7 @@ impl Maker {
         duration_ms: Option<u64>,
     ) -> Result<Result<Vec<Made>>> {
         let stored = path.to_owned();
-        let changes = match blocking(move || purpose.changes_to(&stored, &AlbumWords::default())).await {
+        let changes = match blocking(move || purpose.changes_to(&stored)).await {
             Ok(changes) => changes,
             Err(refusal) => return Ok(Err(refusal)),
         };

@@ -3,6 +3,7 @@
 //!
 //! Effects of `ViewLink`: none.
 
+use commands_core::selection::entries::taken_text;
 use std::sync::Arc;
 
 use crate::link::LinkFiles;
@@ -137,7 +138,7 @@ impl VisitorPhoto {
 
     fn line(&self) -> String {
         let mut parts = vec![shorten(&self.name, IMAGE_NAME_COLUMNS)];
-        parts.extend(self.taken.iter().map(|taken| shorten(&taken.replace('T', " "), USER_NAME_COLUMNS)));
+        parts.extend(self.taken.iter().map(|taken| shorten(&taken_text(taken), USER_NAME_COLUMNS)));
         if self.kind != "film" && self.film.is_some() {
             parts.push("with its video".to_owned());
         }

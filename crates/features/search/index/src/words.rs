@@ -304,9 +304,16 @@ impl Searched<'_> {
                 }
             }
 
+            let mut by_chapter: BTreeMap<&str, Vec<u32>> = BTreeMap::new();
             for (file, ..) in pool.album.words_in(&[note::Field::Position]) {
                 if let Some((number, title)) = (self.number_of)(&file).zip(pool.album.chapter_of(&file)) {
                     catalog.add_text(number, Field::Chapter, title);
+                    by_chapter.entry(title).or_default().push(number);
+                }
+            }
+            for chapter in pool.album.chapters() {
+                if let Some((text, photos)) = chapter.text.zip(by_chapter.remove(&chapter.title[..])) {
+                    catalog.add_shared_text(Field::Chapter, &text, photos);
                 }
             }
 

@@ -63,7 +63,7 @@ pub struct Sync {
     /// How long to wait
     #[arg(long = "timeout", value_name = "TIME", default_value = "30s", value_parser = parse_duration_ms)]
     pub timeout_ms: u64,
-    /// Finish as soon as all your images have reached other members, who pass them on automatically
+    /// Finish as soon as all your images have reached another computer, which passes them on
     #[arg(long)]
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub one_copy: bool,
@@ -272,7 +272,8 @@ impl Sync {
             delivery.update().await?;
             let is_copy_out = state.report.awaited.is_empty()
                 && state.is_anybody_online
-                && state.transfers.unsent.bytes == 0;
+                && state.transfers.unsent.bytes == 0
+                && state.report.only_on_this_computer == 0;
             state.report.add_delivery(&delivery);
             let Transfers { coming, unsent, .. } = state.transfers;
             state.report.to_send =
@@ -301,6 +302,7 @@ impl Sync {
             if is_done || gives_up_quietly || (one_copy && is_copy_out) {
                 if one_copy {
                     node.read_snapshot(move |node| refuse_lost(node, id)).await??;
+                    refuse_copies_on_this_computer(&state.report)?;
                 }
                 let wait =
                     if quiet { PUBLISH_WAIT } else { deadline.saturating_duration_since(Instant::now()) };
@@ -485,6 +487,17 @@ fn no_copy_failure(state: SyncState) -> Failure {
         false => (Code::Unreachable, "switch on another computer of yours, or add a member with \0/invite"),
     };
     Failure::new(code, message, hint).with_reply(state.report)
+}
+
+/// A script may wipe the card after `--one-copy`, and two homes on one computer are lost together.
+fn refuse_copies_on_this_computer(report: &SyncReport) -> Result<()> {
+    if report.only_on_this_computer == 0 {
+        return Ok(());
+    }
+
+    let message = format!("no other computer has a copy of {}", human::files(report.only_on_this_computer));
+    let hint = "a home on this computer does not count; switch on another computer that has the album";
+    Err(Failure::new(Code::Partial, message, hint).with_reply(report.clone()))
 }
 
 /// Nothing is left to send of a lost image, and no copy of it is out either. Errors: `partial` if one is the user's.

@@ -334,7 +334,7 @@ fn use_of(node: &Snapshot, album: &Album, earlier: &[&Album], total: &mut u64) -
         add(&mut it.preview_bytes, preview);
         add(bytes, original.saturating_add(preview));
     }
-    let trash = album.gone().into_iter().flat_map(|view| {
+    let trash = node::photos::trash::entries(node, album).into_iter().flat_map(|view| {
         view.image
             .preview
             .map(|it| (it.hash, it.size))

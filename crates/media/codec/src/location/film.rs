@@ -46,7 +46,7 @@ const CHANGES_MAX: usize = 1 << 22;
 /// So many bytes are compared at a time.
 const COMPARED_BYTES_MAX: u64 = 64 << 10;
 /// Enough for ten hours with a fragment for each frame. The longest piece is a table of a track.
-const BUDGET: Budget = Budget {
+pub(super) const BUDGET: Budget = Budget {
     reads: 1 << 26,
     pieces: 1 << 24,
     bytes: u64::MAX,
@@ -65,8 +65,15 @@ pub enum FilmNotes {
     Own,
 }
 
+/// What becomes of the notes that state a film's date.
+#[derive(Clone, Copy, PartialEq, Eq)]
+pub(super) enum Dates {
+    Kept,
+    Dropped,
+}
+
 /// Four bytes that are repeated over a range of the film.
-type Fill = (Range<u64>, [u8; 4]);
+pub(super) type Fill = (Range<u64>, [u8; 4]);
 
 /// What to overwrite in a film. The ranges are in order, and do not overlap.
 #[derive(Default)]
@@ -80,16 +87,28 @@ impl FilmChanges {
     /// Finds what is not listed in an MP4 or MOV.
     pub fn find(film: impl Read + Seek, notes: FilmNotes) -> io::Result<FilmChanges> {
         let film = Pieces::of_file(film, BUDGET)?;
-        let index = find_in(&film, 0..film.size(), b"moov");
-        let played = index.and_then(|index| played_ranges(&film, index));
+        let changes = Self::sift(&film, notes, Dates::Kept);
+        film.finish()?;
+        Ok(changes)
+    }
 
-        let mut sifter = Sifter { film: &film, notes, played: played.as_deref(), fills: Vec::new() };
+    pub(super) fn sift(film: &Pieces<'_>, notes: FilmNotes, dates: Dates) -> FilmChanges {
+        let index = find_in(film, 0..film.size(), b"moov");
+        let played = index.and_then(|index| played_ranges(film, index));
+
+        let mut sifter = Sifter { film, notes, dates, played: played.as_deref(), fills: Vec::new() };
         sifter.sift(0..film.size(), 0);
         let fills = sifter.fills;
 
         let is_complete = played.is_some() && fills.len() < CHANGES_MAX && !film.is_over_budget();
-        film.finish()?;
-        Ok(FilmChanges { fills, unread: (!is_complete).then_some("the tracks of this video") })
+        FilmChanges { fills, unread: (!is_complete).then_some("the tracks of this video") }
+    }
+
+    /// Adds changes, and drops the earlier ones that begin within them. The new ones do not overlap each other.
+    pub(super) fn overwrite(&mut self, more: Vec<Fill>) {
+        self.fills.retain(|(old, _)| !more.iter().any(|(new, _)| new.contains(&old.start)));
+        self.fills.extend(more);
+        self.fills.sort_by_key(|(range, _)| range.start);
     }
 
     /// Whether the film stays as it is.
@@ -118,6 +137,7 @@ impl FilmChanges {
 struct Sifter<'a, 'file> {
     film: &'a Pieces<'file>,
     notes: FilmNotes,
+    dates: Dates,
     /// Where the pictures and the sound are, in order. `None` if that is unknown, and so all media data has to stay.
     played: Option<&'a [Range<u64>]>,
     fills: Vec<Fill>,
@@ -207,6 +227,9 @@ impl Sifter<'_, '_> {
 
     fn keeps_note(&self, name: &[u8], note: &Part) -> bool {
         let is_for_others = self.notes == FilmNotes::None;
+        if self.dates == Dates::Dropped && (DATE_NOTES.contains(&name) || name == ZONE_NOTE) {
+            return false;
+        }
         if DATE_NOTES.contains(&name) {
             return !(is_for_others && self.has_zone(note));
         }

@@ -14,13 +14,14 @@
 //! |---|---|
 //! | `jpeg`, `png`, `gif`, `webp`, `jpeg_xl` | these files |
 //! | `boxed` | HEIC, AVIF, JPEG XL and CR3 |
-//! | `film`, `film_tracks` | MP4 and MOV |
+//! | `film`, `film_tracks`, `film_corrections` | MP4 and MOV |
 //! | `tiff` | TIFF files, most camera RAW, and the EXIF block of any file |
 //! | `xmp`, `photoshop`, `maker_notes` | other metadata within files |
 //! | `names` | the names and words that tell a location |
 
 mod boxed;
 mod film;
+mod film_corrections;
 mod film_tracks;
 mod gif;
 mod jpeg;
@@ -48,6 +49,7 @@ use crate::undecoded::UndecodedMedia;
 
 pub(crate) use boxed::HOLDERS;
 pub use film::{FilmChanges, FilmNotes};
+pub use film_corrections::{CorrectedFilm, FilmCorrections};
 pub(crate) use photoshop::without_data_sets;
 
 /// How deep pictures within the metadata of pictures are searched.

@@ -3,6 +3,7 @@
 mod exif;
 mod film;
 
+use containers::quicktime;
 use std::io::{Read, Seek};
 
 use containers::blocks::{Block, Container, Reach};
@@ -24,6 +25,8 @@ pub struct Embedded {
     pub zone: Option<String>,
     /// When it was taken, if the file states that with a time zone: `2019-03-10T12:00:00+08:00`.
     pub taken_with_zone: Option<String>,
+    /// Its date in XMP or in a film's notes, if that is no longer than `1965-07`, and so may be only a month, a year or a decade.
+    pub short_date: Option<String>,
     /// Why a part was left out.
     pub unreadable: Option<Unreadable>,
 }
@@ -63,6 +66,7 @@ pub(crate) fn read_pieces(file: &Pieces<'_>) -> Embedded {
         unreadable: found.xmp_error.take().filter(|_| found.xmp.is_none()).or(left_out),
         zone: found.zone.take(),
         taken_with_zone: found.taken_with_zone.take(),
+        short_date: found.short_date.take(),
         words: found.into_words(),
     }
 }
@@ -74,6 +78,7 @@ struct Found {
     xmp: Option<Words>,
     xmp_error: Option<Unreadable>,
     more_xmp: Option<Words>,
+    short_date: Option<String>,
     iptc: Option<Vec<u8>>,
     resources: Vec<u8>,
     /// Of the first EXIF.
@@ -97,6 +102,7 @@ impl Found {
                 let index = content.whole()?;
                 self.film = Some(film::read(&index));
                 self.note_date(film::taken(&index));
+                self.note_short_date(quicktime::named_text(&index, b"\xa9day").map(plain_text));
             }
             Block::Xmp if self.xmp.is_none() => match read_xmp(&content.whole()?) {
                 Ok(mut said) => {
@@ -116,7 +122,14 @@ impl Found {
     }
 
     /// Keeps the first date that has the zone of a clock.
+    fn note_short_date(&mut self, text: Option<String>) {
+        if self.short_date.is_none() {
+            self.short_date = text.filter(|text| text.len() <= "1965-07".len());
+        }
+    }
+
     fn note_date(&mut self, text: Option<String>) {
+        self.note_short_date(text.clone());
         if self.taken_with_zone.is_none() {
             self.taken_with_zone = text.as_deref().and_then(with_zone_of_clock);
         }

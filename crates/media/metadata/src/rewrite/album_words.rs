@@ -13,7 +13,7 @@ use containers::{Budget, Pieces, in_memory, jpeg, photoshop, png, xmp};
 use super::exif_block::{Directory, ExifBlock, Value};
 use super::exif_fields::{JPEG_PREFIX, with_exif, with_xmp};
 use super::origin::iptc_in_jpeg;
-use crate::xmp::with_words;
+use crate::xmp::{with_date, with_words};
 use crate::{Words, read_embedded};
 
 /// Where the formats keep one kind of words.
@@ -77,14 +77,7 @@ fn rewritten(file: &[u8], outdated: &[Fields], caption: Option<&str>, tags: &[St
         _ => return overwritten(file, container, outdated),
     }
 
-    let mut old_packet = None;
-    // A packet that cannot be unpacked is replaced as a whole.
-    let _ = container.blocks(file, Reach::Whole, |block, content| {
-        if block == Block::Xmp && old_packet.is_none() {
-            old_packet = content.whole().map(|packet| packet.into_owned());
-        }
-    });
-
+    let old_packet = packet_in(file, container);
     let file = if container == Container::Png { without_texts_for_words(file) } else { file.to_vec() };
     // Some cameras fill all of the 64 KiB that a JPEG has for EXIF.
     let exif_tags: Vec<u16> = outdated.iter().flat_map(|fields| fields.exif).copied().collect();
@@ -103,6 +96,26 @@ fn rewritten(file: &[u8], outdated: &[Fields], caption: Option<&str>, tags: &[St
     // A JPEG has room for only 64 KiB. The old words go even if the new ones do not fit.
     let packets = [with_words(rest.as_deref(), caption, tags), with_words(None, caption, &[])];
     packets.iter().find_map(|packet| with_xmp(&file, packet.as_bytes()))
+}
+
+/// A packet that cannot be unpacked counts as none, and so is replaced as a whole.
+fn packet_in(file: &[u8], container: Container) -> Option<Vec<u8>> {
+    let mut packet = None;
+    let _ = container.blocks(file, Reach::Whole, |block, content| {
+        if block == Block::Xmp && packet.is_none() {
+            packet = content.whole().map(|packet| packet.into_owned());
+        }
+    });
+    packet
+}
+
+/// A JPEG, PNG or WebP whose XMP also states this date.
+pub(super) fn with_xmp_date(file: &[u8], date: &str) -> Option<Vec<u8>> {
+    let container = Container::of(file)?;
+    let old_packet = packet_in(file, container).and_then(|packet| String::from_utf8(packet).ok());
+
+    let file = if container == Container::Png { without_texts_for_words(file) } else { file.to_vec() };
+    with_xmp(&file, with_date(old_packet.as_deref(), date).as_bytes())
 }
 
 /// Whether a picture or film has words of its own that the album no longer shows.

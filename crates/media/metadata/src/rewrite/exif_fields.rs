@@ -116,7 +116,10 @@ fn webp_chunk<'a>(file: &'a [u8], kind: &[u8; 4]) -> Option<&'a [u8]> {
 fn webp_with_metadata(file: &[u8], exif: Option<&[u8]>, xmp: Option<&[u8]>) -> Option<Vec<u8>> {
     let mut header = match webp_chunk(file, b"VP8X") {
         Some(header) => header.to_vec(),
-        None => extended_webp_header(webp_chunk(file, b"VP8L")?)?,
+        None => match webp_chunk(file, b"VP8L") {
+            Some(lossless) => extended_webp_header(lossless)?,
+            None => extended_header_of_lossy(webp_chunk(file, b"VP8 ")?)?,
+        },
     };
     *header.first_mut()? |= exif.map_or(0, |_| WEBP_HAS_EXIF) | xmp.map_or(0, |_| WEBP_HAS_XMP);
 
@@ -155,4 +158,14 @@ fn extended_webp_header(lossless: &[u8]) -> Option<Vec<u8>> {
     let flags = if (bits >> 28) & 1 == 1 { WEBP_HAS_ALPHA } else { 0 };
 
     Some([&[flags, 0, 0, 0][..], &width[..3], &height[..3]].concat())
+}
+
+/// The same for a lossy picture, which is never transparent without that header. Its width and height have 14 bits each (RFC 6386, §9.1).
+fn extended_header_of_lossy(frame: &[u8]) -> Option<Vec<u8>> {
+    let mut header = vec![0; 4];
+    for start in [6, 8] {
+        let side = u16::from_le_bytes(*frame.get(start..)?.first_chunk()?) & 0x3fff;
+        header.extend(&u32::from(side.checked_sub(1)?).to_le_bytes()[..3]);
+    }
+    Some(header)
 }

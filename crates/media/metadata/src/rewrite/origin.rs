@@ -1,5 +1,6 @@
 //! Writes when and where a picture was taken into its EXIF, and removes what its XMP and IPTC say to the contrary.
 
+use super::album_words::with_xmp_date;
 use containers::blocks::{Block, Container, Reach};
 use containers::tiff::Tiff;
 use containers::{Source, in_memory, jpeg, photoshop, xmp};
@@ -23,7 +24,8 @@ const EAST_OR_WEST: u16 = 3;
 const LONGITUDE: u16 = 4;
 
 /// The properties of XMP that programs take for the date of a photo, without their prefixes.
-const XMP_DATES: [&str; 4] = ["DateTimeOriginal", "DateCreated", "DateTimeDigitized", "CreateDate"];
+const XMP_DATES: [&str; 5] =
+    ["DateTimeOriginal", "DateCreated", "DateTimeDigitized", "CreateDate", "CircaDateCreated"];
 /// The same for the names of its place.
 const XMP_PLACES: [&str; 7] =
     ["Location", "City", "State", "Country", "CountryCode", "LocationCreated", "LocationShown"];
@@ -36,7 +38,8 @@ const IPTC_TIMES: [[u8; 2]; 2] = [[2, 60], [2, 63]];
 /// When and where a picture was taken. What is `None` stays as the file has it.
 #[derive(Debug, Clone, Default, PartialEq)]
 pub struct Origin {
-    /// `YYYY-MM-DDTHH:MM:SS`, by the camera's clock. Its time zone may follow, as in `+08:00`.
+    /// `YYYY-MM-DDTHH:MM:SS`, by the camera's clock. Its time zone may follow, as in `+08:00`. A *rough* date is only
+    /// `YYYY-MM`, `YYYY`, or a decade such as `1960s`.
     pub taken: Option<String>,
     /// Latitude and longitude. North and east are positive.
     pub place: Option<(f64, f64)>,
@@ -75,7 +78,10 @@ impl Origin {
         let new_parts = replacements(&written[..], &<[u8]>::to_vec, &|packet| self.without_outdated(packet));
         overwrite(&mut written, new_parts);
         self.correct_iptc(&mut written);
-        Some(written)
+
+        // Most programs read a rough date only from XMP.
+        let with_rough_date = self.rough_date().and_then(|date| with_xmp_date(&written, date));
+        Some(with_rough_date.unwrap_or(written))
     }
 
     /// An EXIF block for a new file that has no other metadata. `None` if nothing is known.
@@ -86,14 +92,26 @@ impl Origin {
         self.added_to(ExifBlock::new(None)).map(ExifBlock::into_bytes)
     }
 
-    /// The date as EXIF spells it: `1974:08:17 15:00:00`.
+    /// The date as EXIF spells it: `1974:08:17 15:00:00`. It has blanks for what is not known (CIPA DC-008, §4.6.5).
     fn exif_date(&self) -> Option<String> {
-        Some(self.clock_and_zone()?.0.replace('-', ":").replace('T', " "))
+        const UNKNOWN: &str = "    :  :     :  :  ";
+        let known = match self.rough_date() {
+            Some(decade) if decade.ends_with('s') => "",
+            Some(date) => date,
+            None => self.clock_and_zone()?.0,
+        };
+        Some(known.replace('-', ":").replace('T', " ") + UNKNOWN.get(known.len()..)?)
     }
 
-    /// The date as IPTC spells it, `19740817150000`. It is empty if there is none.
+    pub(crate) fn rough_date(&self) -> Option<&str> {
+        self.taken.as_deref().filter(|taken| !taken.contains('T'))
+    }
+
+    /// The date as IPTC spells it, `19740817150000`. It is empty if there is none. A rough one has no time, and zeros for what is not known.
     pub(crate) fn date_digits(&self) -> String {
-        self.exif_date().unwrap_or_default().chars().filter(char::is_ascii_digit).collect()
+        let Some(date) = self.exif_date() else { return String::new() };
+        let digits: String = date.chars().filter(char::is_ascii_digit).collect();
+        format!("{digits:0<8}")
     }
 
     fn clock_and_zone(&self) -> Option<(&str, Option<&str>)> {

@@ -8,7 +8,7 @@ mod write;
 
 pub use read::read_xmp;
 pub use sphere::Sphere;
-pub(crate) use write::{with_words, write_for_others};
+pub(crate) use write::{with_date, with_words, write_for_others};
 pub use write::{write_xmp, write_xmp_with_author};
 
 const RDF: &str = "http://www.w3.org/1999/02/22-rdf-syntax-ns#";

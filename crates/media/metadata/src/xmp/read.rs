@@ -1,5 +1,6 @@
 //! Takes the words from an XMP packet or sidecar: the properties of the standard, and those of Lightroom, digiKam and Windows.
 
+use super::write::is_decade;
 use std::collections::BTreeSet;
 
 use super::tree::{self, Property, Value};
@@ -37,6 +38,7 @@ properties! {
     PERCENT = MICROSOFT, "Rating";
     ORIGINAL_TIME = EXIF, "DateTimeOriginal";
     CREATED = PHOTOSHOP, "DateCreated";
+    CIRCA = IPTC, "CircaDateCreated";
     ORIENTATION = TIFF, "Orientation";
     LATITUDE = EXIF, "GPSLatitude";
     NORTH_OR_SOUTH = EXIF, "GPSLatitudeRef";
@@ -85,7 +87,11 @@ pub fn read_xmp(bytes: &[u8]) -> Result<Words, Unreadable> {
         people,
         size: packet.regions().find_map(regions::size),
         rating: number(RATING).or_else(|| number(PERCENT).map(of_percent)),
-        taken: packet.text(ORIGINAL_TIME).or_else(|| packet.text(CREATED)).map(str::to_owned),
+        taken: packet
+            .text(ORIGINAL_TIME)
+            .or_else(|| packet.text(CREATED))
+            .or_else(|| packet.text(CIRCA).filter(|text| is_decade(text)))
+            .map(str::to_owned),
         taken_utc: None,
         position: position.filter(position::is_known),
         has_bad_position: position.is_none() && packet.text(LATITUDE).or(packet.text(LONGITUDE)).is_some(),

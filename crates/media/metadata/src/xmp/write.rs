@@ -31,10 +31,34 @@ pub(crate) fn write_for_others(said: &ForOthers) -> Option<String> {
     let properties = caption.unwrap_or_default() + &credit_properties(&said.credits);
     let of_sphere = said.sphere.as_ref().map(|sphere| packet_of(&sphere.description()));
 
+    let of_date = said.origin.rough_date().map(|date| with_date(of_sphere.as_deref(), date));
+    let others = of_date.or(of_sphere);
+
     if properties.is_empty() {
-        return of_sphere;
+        return others;
     }
-    Some(with_dc_properties(of_sphere.as_deref(), &properties))
+    Some(with_dc_properties(others.as_deref(), &properties))
+}
+
+/// A packet inside a file that also has this date.
+pub(crate) fn with_date(packet: Option<&str>, date: &str) -> String {
+    let namespaces =
+        format!(r#"xmlns:exif="{EXIF}" xmlns:photoshop="{PHOTOSHOP}" xmlns:Iptc4xmpExt="{IPTC}""#);
+    with_description(packet, &namespaces, &date_properties(date).concat())
+}
+
+/// A date of XMP may be only a year or a month. IPTC has a free text for a decade.
+fn date_properties(date: &str) -> Vec<String> {
+    let names: &[&str] = if is_decade(date) {
+        &["Iptc4xmpExt:CircaDateCreated"]
+    } else {
+        &["exif:DateTimeOriginal", "photoshop:DateCreated"]
+    };
+    names.iter().map(|name| element(name, date)).collect()
+}
+
+pub(super) fn is_decade(date: &str) -> bool {
+    date.len() == "1960s".len() && date.ends_with("0s")
 }
 
 fn credit_properties(Credits { creators, rights }: &Credits) -> String {
@@ -52,8 +76,11 @@ pub(crate) fn with_words(packet: Option<&str>, caption: Option<&str>, tags: &[St
 
 /// Adds properties of Dublin Core to a packet, or makes one of them.
 fn with_dc_properties(packet: Option<&str>, properties: &str) -> String {
-    let description =
-        format!(r#"<rdf:Description rdf:about="" xmlns:dc="{DC}">{properties}</rdf:Description>"#);
+    with_description(packet, &format!(r#"xmlns:dc="{DC}""#), properties)
+}
+
+fn with_description(packet: Option<&str>, namespaces: &str, properties: &str) -> String {
+    let description = format!(r#"<rdf:Description rdf:about="" {namespaces}>{properties}</rdf:Description>"#);
     match packet.and_then(|packet| packet.split_once("</rdf:RDF>")) {
         Some((start, end)) => format!("{start}{description}</rdf:RDF>{end}"),
         None => packet_of(&description),
@@ -86,9 +113,7 @@ fn write_after(mut properties: Vec<String>, words: &Words) -> String {
     properties.push(list("Iptc4xmpExt:PersonInImage", "Bag", names.collect()));
     properties.extend(regions(words));
     properties.extend(words.rating.map(|rating| element("xmp:Rating", &rating.to_string())));
-    for name in ["exif:DateTimeOriginal", "photoshop:DateCreated"] {
-        properties.extend(words.taken.as_deref().map(|taken| element(name, taken)));
-    }
+    properties.extend(words.taken.iter().flat_map(|taken| date_properties(taken)));
     if let Some((latitude, longitude)) = words.position {
         properties.push(element("exif:GPSVersionID", "2.2.0.0"));
         properties.push(element("exif:GPSLatitude", &LATITUDE.write(latitude)));
@@ -106,7 +131,9 @@ fn write_after(mut properties: Vec<String>, words: &Words) -> String {
         ("stArea", "http://ns.adobe.com/xmp/sType/Area#"),
         ("stDim", "http://ns.adobe.com/xap/1.0/sType/Dimensions#"),
     ];
-    let needed = of_people.iter().filter(|_| !words.people.is_empty());
+    let has_decade = words.taken.as_deref().is_some_and(is_decade);
+    let needed =
+        of_people.iter().filter(|(_, name)| !words.people.is_empty() || (has_decade && *name == IPTC));
     let more_namespaces: String =
         needed.map(|(prefix, name)| format!("\n    xmlns:{prefix}=\"{name}\"")).collect();
     format!(

@@ -18,8 +18,8 @@ pub(crate) const OFFLINE: Single<bool> = Space::json("node", IfUnreadable::Absen
 pub(crate) struct OfflineSwitch(Arc<AtomicBool>);
 
 impl OfflineSwitch {
-    pub(crate) fn load(db: &store::Db) -> Self {
-        let is_offline = OFFLINE.value(db) == Some(true);
+    pub(crate) fn load(home: &store::Home, db: &store::Db) -> Self {
+        let is_offline = OFFLINE.value(db) == Some(true) || home.is_copy_for_reading();
         Self(Arc::new(AtomicBool::new(is_offline)))
     }
 }

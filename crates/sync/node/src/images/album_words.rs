@@ -2,6 +2,7 @@
 
 use crdt::Album;
 use crdt::id::BlobHash;
+use crdt::note::RoughDate;
 use crdt::note::people::Area;
 use metadata::{Comment, Credits, Exported, Named, Version, Words};
 
@@ -51,7 +52,7 @@ pub fn album_words(node: &Snapshot, album: &Album, image: &crdt::fact::Image) ->
             .collect(),
         size: image.shape.as_ref().map(|shape| (shape.width, shape.height)),
         rating: mine.or_else(|| Some(album.rating(file)?.mean()?.round())),
-        taken: taken.map(|taken| album.with_noted_zone(file, taken).unwrap_or(taken).to_owned()),
+        taken: taken.map(|taken| RoughDate::told(album.with_noted_zone(file, taken).unwrap_or(taken))),
         position: album.place(file).or_else(|| album.place(&image.version.as_ref()?.source)),
         credits: noted_credits(album, file),
         exported: Some(Box::new(exported)),

@@ -257,7 +257,7 @@ impl Node {
             job_records: crate::health::jobs::JobRecords::load(&db),
             watched_folders: Default::default(),
             further: Default::default(),
-            offline: crate::access::offline::OfflineSwitch::load(&db),
+            offline: crate::access::offline::OfflineSwitch::load(&home, &db),
             successions: Default::default(),
             edit_turns: Arc::default(),
             change: None,

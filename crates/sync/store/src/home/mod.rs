@@ -8,6 +8,7 @@
 mod holder;
 mod lease;
 mod private;
+mod read_only;
 
 use std::fs::{self, File};
 use std::io;

@@ -64,10 +64,37 @@ export const monthName = (n, length = "long") =>
   isEnglish ? MONTHS[n - 1].slice(0, length === "short" ? 3 : undefined) : nameFormats[length](Date.UTC(2000, n - 1));
 
 /**
+ * `1960s`, `1965` or `1965-07`, if no more is known of a date. Such a date is stored as its first day, at one of three seconds.
+ * @param {string | null | undefined} taken
+ */
+export function roughDateAsTyped(taken) {
+  if (taken?.endsWith("0-01-01T04:44:41")) return `${taken.slice(0, 4)}s`;
+  if (taken?.endsWith("-01-01T04:44:42")) return taken.slice(0, 4);
+  return taken?.endsWith("-01T04:44:43") ? taken.slice(0, 7) : undefined;
+}
+
+/**
+ * The same in the page's language.
+ * @param {string | null | undefined} taken
+ * @returns {string | undefined}
+ */
+export function roughDate(taken) {
+  const typed = roughDateAsTyped(taken);
+  if (typed?.endsWith("s")) return t("{decade}s", { decade: typed.slice(0, 4) });
+  return typed?.includes("-") ? month(typed) : typed;
+}
+
+/** `14:05`, or nothing if the date is rough. @param {string | null | undefined} taken */
+export const timeOfDay = (taken) => (roughDate(taken) ? "" : (taken?.slice(11, 16) ?? ""));
+
+/**
  * `Wed, 3 July 2024`. The day is the one in the text, whatever the browser's time zone is.
  * @param {string | null | undefined} taken Begins with `2024-07-03`.
  */
 export function day(taken) {
+  const rough = roughDate(taken);
+  if (rough) return rough;
+
   const date = new Date(`${taken?.slice(0, 10)}T00:00:00Z`);
   if (Number.isNaN(date.getTime())) return t("No date");
   return isBuiltInLocale ? builtInDay(date) : dayFormat(date);
@@ -92,6 +119,9 @@ export function builtInDay(date, { hasWeekday = true, hasYear = true, length = "
  * @param {string | null | undefined} text Begins with `2024-07`.
  */
 export function month(text) {
+  const rough = roughDate(text);
+  if (rough) return rough;
+
   const name = MONTHS[Number(text?.slice(5, 7)) - 1];
   if (!name) return t("No date");
   return isEnglish ? `${name} ${text?.slice(0, 4)}` : monthFormat(`${text?.slice(0, 7)}-01`);

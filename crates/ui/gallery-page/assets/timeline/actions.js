@@ -187,7 +187,7 @@ async function setDate(targets) {
 
   const answer = await askDate(named(images), images[0].taken ?? null, note, (fields) => changePhotos(targets, "set-date", { ...fields, albums }));
   return answer && change(api, answer, ({ done, first_name: name, undated = [] }) => {
-    if (undated.length) return withAlbums(tn(undated.length, "Changed the dates, but not of {n} photo without one", "Changed the dates, but not of {n} photos without one"), answer);
+    if (undated.length) return withAlbums(tn(undated.length, "{n} photo has no exact date, and stays as it is", "{n} photos have no exact date, and stay as they are"), answer);
     return done ? withAlbums(tn(done, "Changed the date of {name}", "Changed the date of {n} photos", { name }), answer) : t("The date was so already");
   });
 }

@@ -3,6 +3,7 @@
 import { fill, h } from "../core/dom.js";
 import { formDialog, tickBox } from "../core/forms.js";
 import { t } from "../core/language.js";
+import { roughDateAsTyped } from "../core/text.js";
 
 const TAGS_OFFERED_MAX = 16;
 /** The long side of a JPEG for a message, in pixels. */
@@ -46,17 +47,25 @@ export function askTag(api, what, note, submit) {
  * @param {(fields: object) => Promise<Answer>} submit Gets the fields of `set-date`.
  */
 export function askDate(what, taken, note, submit) {
-  const date = h("input", { type: "date", required: true, min: "1000-01-01", max: "9999-12-31", value: taken?.slice(0, 10) ?? "" });
+  const typedRoughly = roughDateAsTyped(taken);
+  const date = h("input", { type: "date", required: true, min: "1000-01-01", max: "9999-12-31", value: typedRoughly ? "" : (taken?.slice(0, 10) ?? "") });
   const time = h("input", { type: "time" });
   const shift = h("input", { placeholder: "-7h", autocomplete: "off", autocapitalize: "off" });
-  shift.addEventListener("input", () => (date.disabled = time.disabled = shift.value.trim() !== ""));
+  const rough = h("input", { placeholder: "1965", autocomplete: "off", value: typedRoughly ?? "" });
+  const enableFields = () => {
+    rough.disabled = shift.value.trim() !== "";
+    date.disabled = time.disabled = rough.disabled || rough.value.trim() !== "";
+  };
+  for (const input of [shift, rough]) input.addEventListener("input", enableFields);
+  enableFields();
 
-  const typed = () => (date.disabled ? { shift: shift.value.trim() } : { to: `${date.value} ${time.value}`.trim() });
+  const typed = () => (rough.disabled ? { shift: shift.value.trim() } : { to: rough.value.trim() || `${date.value} ${time.value}`.trim() });
   return formDialog({
     title: `${t("Change the date")} · ${what}`,
     fields: [
       field(t("Day"), date),
       field(t("Time"), time, t("Left empty, each photo keeps its time of day.")),
+      field(t("Or only roughly"), rough, t("A decade, a year or a month: 1960s, 1965, 1965-07.")),
       field(t("Or shift by"), shift, t("For a camera whose clock was wrong: -7h, 30m, 1d 2h, 2mo, -1y.")),
       note,
     ],

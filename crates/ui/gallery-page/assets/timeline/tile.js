@@ -4,7 +4,7 @@ import { button, h, icon } from "../core/dom.js";
 import { isBuiltInLocale, locale, t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { sources } from "../core/sources.js";
-import { builtInDay, clean, day, duration, grouped, month } from "../core/text.js";
+import { builtInDay, clean, day, duration, grouped, month, roughDate } from "../core/text.js";
 
 /** @typedef {import("../core/types.js").Tile} Tile */
 
@@ -114,7 +114,7 @@ const dayFormats = {};
 /** `Sat, 13 Jul`. @param {string} taken @param {boolean} hasWeekday @param {boolean} hasYear */
 function shortDay(taken, hasWeekday, hasYear) {
   const time = Date.parse(taken.slice(0, 10));
-  if (Number.isNaN(time)) return day(null);
+  if (Number.isNaN(time) || roughDate(taken)) return day(taken);
   if (isBuiltInLocale) return builtInDay(new Date(time), { hasWeekday, hasYear, length: "short" });
   /** @type {Intl.DateTimeFormatOptions} */
   const options = { weekday: hasWeekday ? "short" : undefined, day: "numeric", month: "short", year: hasYear ? "numeric" : undefined, timeZone: "UTC" };
@@ -126,7 +126,7 @@ function shortDay(taken, hasWeekday, hasYear) {
  * @param {import("./layout.js").Cell} cell @param {number} room The width up to the next heading. @param {boolean} canChoose
  */
 export function headingElement({ tile, begins, offset }, room, canChoose) {
-  const hasRoomForMonth = begins === "month" && tile.taken !== null && room >= 215;
+  const hasRoomForMonth = begins === "month" && tile.taken !== null && !roughDate(tile.taken) && room >= 215;
   const isDayWithYear = begins === "month" && !hasRoomForMonth;
   const text = tile.taken ? shortDay(tile.taken, room >= 130, isDayWithYear) : day(null);
   const label = tile.taken ? t("Choose all of {day}", { day: text }) : t("Choose all that have no date");

@@ -73,8 +73,8 @@ export async function show(root, context) {
   const sharing = isAtLeast(me, "contributor") ? [{ label: t("Share"), icon: "link", onClick: share }] : [];
   const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
   async function beginArranging() {
-    await timeline.listIn("album");
-    toast(t("Drag photos to their places. With a finger, choose a photo first, and then hold it."));
+    if (!tiles.isArranged) await timeline.listIn("album");
+    toast(t("Drag photos to their places. With a finger, hold a photo to choose it, and hold it again to drag."));
   }
   const openChapters = () => import("../chapters/dialogs.js").then((dialogs) => dialogs.openChapters(context)).catch(showError);
   const arranging = () => [{ label: t("Arrange"), icon: "sort", onClick: beginArranging }, { label: t("Chapters"), icon: "caption", onClick: openChapters }];

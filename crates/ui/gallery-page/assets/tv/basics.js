@@ -46,6 +46,9 @@ function loadLanguage(done) {
 
 /** @param {string} date A month as `2024-07`, or a time that begins as `2024-07-14`. */
 function dateText(date) {
+  // Only a year or a decade is known.
+  if (date.length < 7) return date;
+
   var day = date.slice(8, 10);
   // Browsers without `Intl` would ignore the options, and write a month as its first day.
   if (!window.Intl) return date.slice(0, 10);

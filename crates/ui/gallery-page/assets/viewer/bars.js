@@ -2,7 +2,7 @@
 
 import { button, fill, h, icon } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
-import { day } from "../core/text.js";
+import { day, timeOfDay } from "../core/text.js";
 import { FAVOURITE } from "../timeline/actions.js";
 import { isMember } from "./image.js";
 import { relabel } from "./player.js";
@@ -100,7 +100,7 @@ export function makeBars(actions) {
   function draw({ me, tile, details, hasPrevious, hasNext, mayEdit, showsDetails, compares, peeks, runsSlideshow }) {
     const image = details?.image;
     const name = image?.name ?? tile?.name;
-    const heads = tile?.taken ? [day(tile.taken), `${tile.taken.slice(11, 16)} · ${name}`] : [name ?? "", ""];
+    const heads = tile?.taken ? [day(tile.taken), [timeOfDay(tile.taken), name].filter(Boolean).join(" · ")] : [name ?? "", ""];
     // Screen readers say each change of the heading.
     [title, subtitle].forEach((line, index) => line.textContent === heads[index] || fill(line, heads[index]));
     fill(caption, image ? image.caption : tile?.caption);

@@ -6,7 +6,7 @@ import { button, h, icon } from "../core/dom.js";
 import { shownName } from "../core/edit_names.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
-import { ago, bytes, day, listed } from "../core/text.js";
+import { ago, bytes, day, listed, timeOfDay } from "../core/text.js";
 import { listAddress, placeName } from "../search/wanted.js";
 import { holderName, loadHolders } from "./holders.js";
 import { isMember, tileOf } from "./image.js";
@@ -125,7 +125,7 @@ export function factSection(subject, signal, onOverruled) {
     const turned = image.turn && t("Shown turned by {degrees}°; the file is as it was added", { degrees: image.turn });
     const restored = image.restored_by && t("Restored by {who}", { who: nameOf(image.restored_by) });
     return [
-      fact("calendar", day(image.taken), [joined(image.taken?.slice(11, 16), dateSource)]),
+      fact("calendar", day(image.taken), [joined(timeOfDay(image.taken), dateSource)]),
       placed?.place && placeFact(albumOfPlace(), placed.place, sourceText(placed.place_from)),
       camera && (camera.camera || camera.lens || exposure) && fact("camera", camera.camera ?? t("Camera"), [camera.lens, exposure]),
       fact("photo", shownName(image.name), [file, turned, image.damaged && t("The file is damaged")], isMember(me, "contributor") && renameButton),

@@ -3,7 +3,7 @@
 import { button, h } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
 import { nameOf } from "../core/names.js";
-import { clean, day } from "../core/text.js";
+import { clean, day, timeOfDay } from "../core/text.js";
 import { redrawer, write } from "./talk.js";
 
 /** @import { OverruledWork, RivalValue } from "../../replies.js" */
@@ -18,7 +18,7 @@ function overruledText({ user, by, cause, field, key, value }) {
     case "comment":
       return value ? t("Meanwhile {who} wrote “{text}”", { who, text }) : t("Meanwhile {who} removed the caption", { who });
     case "taken":
-      return t("Meanwhile {who} set the date: {text}", { who, text: value ? `${day(value)} ${value.slice(11, 16)}` : t("as in the file") });
+      return t("Meanwhile {who} set the date: {text}", { who, text: value ? `${day(value)} ${timeOfDay(value)}`.trim() : t("as in the file") });
     case "place":
       return t("Meanwhile {who} set the place: {text}", { who, text: value ? text.replace(",", ", ") : t("as in the file") });
     case "name":
@@ -27,6 +27,8 @@ function overruledText({ user, by, cause, field, key, value }) {
       return t("Meanwhile {who} turned it differently", { who });
     case "top":
       return t("Meanwhile {who} chose another version", { who });
+    case "position":
+      return t("Meanwhile {who} moved it elsewhere", { who });
     case "tag":
     case "person":
       return value && value !== "no" ? t("Meanwhile {who} added “{name}”", { who, name }) : t("Meanwhile {who} took “{name}” off", { who, name });

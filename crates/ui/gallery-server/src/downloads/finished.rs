@@ -9,7 +9,7 @@ use node::ids::Hex;
 use super::Download;
 use crate::Gallery;
 use crate::stored_files::{RangeReader, damaged_failure, find_in_album};
-use cli::api::{AlbumWords, Borrow, Code, ExportPurpose, Failure, Finishing, OriginalFile, Result};
+use cli::api::{Borrow, Code, ExportPurpose, Failure, FilmFacts, Finishing, OriginalFile, Result, SentFilm};
 use cli::host::run_blocking;
 
 pub(super) struct Finished {
@@ -43,13 +43,13 @@ impl Download {
         Ok(())
     }
 
-    /// The same for a file that is not made anew, and so keeps its length.
-    pub(super) async fn find_changes(
+    /// The same for a video, which is not made as a whole.
+    pub(super) async fn find_film(
         &mut self,
         gallery: &Gallery,
         index: usize,
         purpose: ExportPurpose,
-        words: AlbumWords,
+        facts: FilmFacts,
         done: Option<Hex<BlobHash>>,
     ) -> Result<()> {
         let file = self.originals.files[index].clone();
@@ -57,8 +57,11 @@ impl Download {
         let stored = find_in_album(&gallery.node, self.album_of(&file), file.hash).await?;
         let path = stored.path.ok_or_else(damaged_failure)?;
 
-        let changes = run_blocking(move || purpose.changes_to(path.as_ref(), &words)).await?;
-        self.changes.insert(file.hash, changes.map_err(|failure| with_name(&file, failure))?);
+        let film = run_blocking(move || SentFilm::find(path.as_ref(), purpose, &facts)).await?;
+        if let Some(film) = film.map_err(|failure| with_name(&file, failure))? {
+            self.originals.files[index].size = film.size();
+            self.films.insert(file.hash, film.into());
+        }
         Ok(())
     }
 

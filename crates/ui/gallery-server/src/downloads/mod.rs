@@ -18,7 +18,6 @@ use axum::extract::{Path, State};
 use axum::http::header;
 use axum::http::request::Parts;
 use cli::api::Command as _;
-use codec::FilmChanges;
 use crdt::id::BlobHash;
 use metadata::NameMask;
 use node::ids::AlbumLabel;
@@ -37,7 +36,7 @@ use super::stored_files::{RangeReader, find_in_album};
 use super::{Gallery, GalleryState};
 use cli::api::{
     Borrow, Code, ExportPurpose, Failure, FileRecipient, FileWishes, FinishedList, JpegWish, ListFinished,
-    NamePattern, OriginalFile, OriginalFiles, Originals, PageImage, Result,
+    NamePattern, OriginalFile, OriginalFiles, Originals, PageImage, Result, SentFilm,
 };
 use cli::sharing::Guest;
 use cli::ui::json;
@@ -67,7 +66,7 @@ struct Download {
     /// By the hashes of the files that are not sent as they are stored.
     finished: BTreeMap<Hex<BlobHash>, finished::Finished>,
     /// By the hashes of the videos that change while they are sent.
-    changes: BTreeMap<Hex<BlobHash>, FilmChanges>,
+    films: BTreeMap<Hex<BlobHash>, Arc<SentFilm>>,
 }
 
 /// The page's request for a download.
@@ -163,10 +162,7 @@ async fn send(gallery: Arc<Gallery>, download: Arc<Download>, request: &Parts) -
     if let [file] = &files[..]
         && download.has_fitting_ending(&gallery, file).await?
     {
-        let tag = download
-            .finished
-            .get(&file.hash)
-            .map_or_else(|| file.hash.hex(), |finished| finished.tag.clone());
+        let tag = download.tag_of(file);
         let content = Content { content_type: BYTES, len: file.size, tag: &tag };
         let write = |range, output: Output| async move {
             shared.send_range(&gallery, &shared.originals.files[0], range, &output).await
@@ -174,7 +170,7 @@ async fn send(gallery: Arc<Gallery>, download: Arc<Download>, request: &Parts) -
         return Ok(attachment(&file.name, ranges::answer(request, content, write).await?));
     }
     let mut contents = json::to_line(&download.originals);
-    contents.extend(download.finished.values().map(|finished| finished.tag.as_str()));
+    contents.extend(files.iter().map(|file| download.tag_of(file)));
     let tag = blake3::hash(contents.as_bytes()).to_hex();
     let content = Content { content_type: BYTES, len: download.archive_len(), tag: &tag };
     let write = |range, output| async move { shared.write_archive(&gallery, range, &output).await };
@@ -189,7 +185,7 @@ impl Download {
         mask: NameMask,
         recipient: FileRecipient,
     ) -> Result<Arc<Download>> {
-        let FinishedList { stored: mut originals, mut finishings, mut words } =
+        let FinishedList { stored: mut originals, mut finishings, mut films } =
             wish.list_files(gallery, &album_id, &wish.images).await?;
 
         let mut other_albums = BTreeMap::new();
@@ -200,7 +196,7 @@ impl Download {
 
             for file in add_with_free_names(&mut originals.files, list.stored.files) {
                 finishings.extend(list.finishings.remove_entry(&file));
-                words.extend(list.words.remove_entry(&file));
+                films.extend(list.films.remove_entry(&file));
                 other_albums.insert(file, album.clone());
             }
         }
@@ -227,19 +223,33 @@ impl Download {
             mask,
             recipient,
             finished: BTreeMap::new(),
-            changes: BTreeMap::new(),
+            films: BTreeMap::new(),
         };
 
         let mut last_read = None;
         for (index, hash) in hashes.into_iter().enumerate() {
             if let Some(finishing) = finishings.remove(&hash) {
                 Box::pin(download.measure(gallery, index, finishing, last_read.replace(hash))).await?;
-            } else if !wish.purpose().keeps_place() {
-                let (words, done) = (words.remove(&hash).unwrap_or_default(), last_read.replace(hash));
-                Box::pin(download.find_changes(gallery, index, wish.purpose(), words, done)).await?;
+                continue;
+            }
+
+            let facts = films.remove(&hash).unwrap_or_default();
+            let facts = if recipient == FileRecipient::Outsider { facts.for_outsider() } else { facts };
+            if facts.needs_work(wish.purpose()) {
+                Box::pin(download.find_film(gallery, index, wish.purpose(), facts, last_read.replace(hash)))
+                    .await?;
             }
         }
         Ok(Arc::new(download))
+    }
+
+    /// Tells a file's bytes from all others, so that a download does not go on with those of another turn or date.
+    fn tag_of(&self, file: &OriginalFile) -> String {
+        match (self.finished.get(&file.hash), self.films.get(&file.hash)) {
+            (Some(finished), _) => finished.tag.clone(),
+            (None, Some(film)) => format!("{}-{}", file.hash.hex(), film.tag()),
+            (None, None) => file.hash.hex(),
+        }
     }
 
     async fn has_fitting_ending(&self, gallery: &Gallery, file: &OriginalFile) -> Result<bool> {
@@ -274,7 +284,7 @@ impl Download {
         range: Range<u64>,
     ) -> RangeReader<'a> {
         let stored = RangeReader::new(&gallery.node, self.album_of(file), file.hash, range);
-        stored.through(&self.mask).changed_by(self.changes.get(&file.hash))
+        stored.through(&self.mask).changed_to(self.films.get(&file.hash))
     }
 
     fn album_of(&self, file: &OriginalFile) -> &str {
@@ -399,7 +409,7 @@ impl DownloadRequest {
         }
 
         let stored = gallery.node.ask(originals).await?;
-        Ok(FinishedList { stored, finishings: BTreeMap::new(), words: BTreeMap::new() })
+        Ok(FinishedList { stored, finishings: BTreeMap::new(), films: BTreeMap::new() })
     }
 }
 

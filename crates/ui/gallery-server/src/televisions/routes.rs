@@ -151,7 +151,7 @@ fn photo_of(tile: &Tile) -> Value {
         "hash": edit.map_or(&tile.hash, |edit| &edit.hash),
         "turn": edit.map_or(tile.turn, |edit| edit.turn),
         "film": tile.kind == TileKind::Film,
-        "taken": tile.taken,
+        "taken": tile.taken.as_deref().map(crdt::note::RoughDate::told),
         "caption": tile.caption,
     })
 }

@@ -39,7 +39,7 @@ test("overruled changes are told, marked, and settled at the photo", async ({ pa
     await expect(rows).toHaveCount(2 - index);
   }
   await expect.poll(async () => (await album.run(bob, "info", "a.jpg")).overruled).toBeUndefined();
-  expect((await album.run(bob, "info", "a.jpg")).image).toMatchObject({ caption: MARKUP, turn: 180, taken: "2001-01-01T00:00:00" });
+  expect((await album.run(bob, "info", "a.jpg")).image).toMatchObject({ caption: MARKUP, turn: 180, taken_roughly: "2001" });
 
   await page.evaluate((hash) => (location.hash = hash), `#/album/${album.id}/trash`);
   await expect(page.getByText("Meanwhile alice worked on it")).toBeVisible();

@@ -1,5 +1,6 @@
 //! What one fact says, in words that can stand at its photo.
 
+use crate::selection::entries::taken_text;
 use crdt::FactId;
 use crdt::note::{Field, Note};
 
@@ -61,7 +62,7 @@ fn text_of(album: &Album, note: &Note) -> String {
         (Field::Caption, Some(text)) => format!("wrote \"{text}\""),
         (Field::Caption, None) => "cleared the caption".to_owned(),
         (Field::Comment, Some(text)) => format!("commented \"{text}\""),
-        (Field::Taken, Some(time)) => format!("set the date to {}", time.replace('T', " ")),
+        (Field::Taken, Some(time)) => format!("set the date to {}", taken_text(time)),
         (Field::Place, Some(degrees)) => format!("set the place to {}", degrees.replace(',', ", ")),
         (Field::Top, Some(hash)) => {
             let name = BlobHash::from_hex(hash).and_then(|file| name_of(album, &file));

@@ -5,6 +5,7 @@ pub mod deed;
 pub mod later_work;
 mod settling;
 
+use crdt::note::{Field, NoteStanding};
 use crdt::overruled::{Cause, Overruled};
 
 use self::deed::WorkDeed;
@@ -38,10 +39,18 @@ pub struct OverruledWork {
     /// Whether it is about an edit that another one has replaced, and that the replacing computer has yet to restore.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub replaced: bool,
+    /// Whether it is about a chapter that was removed meanwhile.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_chapter_removed: bool,
 }
 
 impl OverruledWork {
     fn new(node: &Snapshot, album: &Album, work: &Overruled) -> Self {
+        // Such a note has lost although no other has taken its slot.
+        let is_about_chapter =
+            album.note(&work.id).is_some_and(|note| matches!(note.field, Field::Position | Field::Intro));
+        let has_no_rival = album.standing_of(&work.id) == Some(NoteStanding::Counts);
+
         OverruledWork {
             command: work.command.hex(),
             user: node.name_of(&work.user),
@@ -53,6 +62,7 @@ impl OverruledWork {
             count: 1,
             settle: None,
             replaced: work.is_on_replaced_edit(),
+            is_chapter_removed: work.cause == Cause::Lost && is_about_chapter && has_no_rival,
         }
     }
 
@@ -123,6 +133,10 @@ impl OverruledWork {
             Cause::Held => format!("{line}, which is on hold"),
             Cause::Removed if self.deed.field == deed::VERSION => self.fate_of_original(),
             Cause::Removed => format!("{line}, which {} removed", self.other_user()),
+            _ if self.is_chapter_removed => format!("{line}, but {} removed that chapter", self.other_user()),
+            _ if self.deed.field == "position" => {
+                format!("{line}, but the move by {} counts", self.other_user())
+            }
             _ => line,
         }
     }
@@ -136,6 +150,7 @@ impl OverruledWork {
                 format!("meanwhile {} replaced that edit; it returns at their next sync", self.other_user())
             }
             Cause::Removed => format!("meanwhile {} removed or moved the photo", self.other_user()),
+            _ if self.is_chapter_removed => format!("meanwhile {} removed that chapter", self.other_user()),
             _ => format!("meanwhile {} changed {photo} too", self.other_user()),
         };
         match self.count {

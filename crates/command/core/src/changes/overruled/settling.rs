@@ -1,5 +1,6 @@
 //! The ordinary commands that settle a collision at a photo. Either writes a value that has seen both rivals.
 
+use crdt::note::RoughDate;
 use crdt::note::people::NO;
 use crdt::note::{Field, Note, YES};
 use crdt::{FactId, ImageView};
@@ -85,7 +86,9 @@ impl RivalValue {
             // A line end would not be printed as it is.
             (Field::Caption, Some(_)) => line("\0/caption", &[&image, "TEXT"]),
             (Field::Caption, None) => line("\0/caption --clear", &[&image]),
-            (Field::Taken, Some(time)) => line(&format!("\0/setDate --to {time}"), &[&image]),
+            (Field::Taken, Some(time)) => {
+                line(&format!("\0/setDate --to {}", RoughDate::told(time)), &[&image])
+            }
             (Field::Taken, None) => line("\0/setDate --clear", &[&image]),
             (Field::Place, Some(degrees)) => line(&format!("\0/setPlace --to {degrees}"), &[&image]),
             (Field::Place, None) => line("\0/setPlace --clear", &[&image]),

@@ -298,7 +298,7 @@ impl Plan {
                 stripped.extend(twins.has(&file).then(|| view.name.clone()));
             }
             if is_new { &mut copied } else { &mut already }
-                .push(RemovedEntry { name: view.name.clone(), hash: twins.target_of(file).into() });
+                .push(RemovedEntry { hash: twins.target_of(file).into(), ..RemovedEntry::of(view.clone()) });
         }
         let facts = entries.into_facts();
         let new_images =
@@ -512,14 +512,13 @@ impl Show for CopiedImages {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let names =
-            |images: &[RemovedEntry]| images.iter().map(|image| image.name.clone()).collect::<Vec<_>>();
-        let (from, to, already) = (clean(&self.album), clean(&self.to), names(&self.already));
-        let (verb, done) = match self.moved {
-            true => ("moved", [names(&self.copied), already.clone()].concat()),
-            false => ("copied", names(&self.copied)),
-        };
-        let count = self.photos.with_files(done.len() as u64);
+        let (from, to) = (clean(&self.album), clean(&self.to));
+        let already = RemovedEntry::names_for_people(self.already.iter());
+        let verb = if self.moved { "moved" } else { "copied" };
+        let files = self.copied.iter().chain(self.already.iter().filter(|_| self.moved));
+
+        let count = self.photos.with_files(files.clone().count() as u64);
+        let done = RemovedEntry::names_for_people(files);
         let out = match done.is_empty() {
             true => format!("copied no image from {from} to {to}\n"),
             false => format!("{verb} {count} from {from} to {to}: {}\n", human::list_names(&done, 5)),

@@ -3,9 +3,9 @@
 //! Effects of `set-date`: none.
 
 use crdt::ImageView;
-use crdt::note::Field;
-use jiff::Span;
+use crdt::note::{Field, RoughDate};
 use jiff::civil::DateTime;
+use jiff::{SignedDuration, Span};
 use node::photos::library_with;
 use node::stacks::Reach;
 use serde_json::json;
@@ -23,11 +23,11 @@ const DAY_LENGTH: usize = 10;
 
 /// Correct the date on which photos were taken
 ///
-/// --to sets the date, for example of a scan. If you give a day without a time, each image keeps its time of day, so the
-/// images stay in order. --shift corrects the dates from a camera whose clock was wrong. --align works that shift out: name
+/// --to sets the date, for example of a scan. It may be only a decade, a year or a month. If you give a day without a time,
+/// each image keeps its time of day. --shift corrects the dates from a camera whose clock was wrong. --align works that shift out: name
 /// one of the selected photos, and then a photo of another camera that shows the same moment.
 ///
-/// The files do not change. export --sidecars writes the dates to sidecar files.
+/// The stored files do not change. Saved files and sidecars get the new dates.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(group = clap::ArgGroup::new("change").required(true).args(["to", "shift", "align", "clear"]))]
 #[command(after_help = "Example:
@@ -38,7 +38,7 @@ pub struct SetDate {
     /// Names of images, or patterns
     #[arg(value_name = "NAME", num_args = 1..)]
     pub names: Vec<String>,
-    /// The date: 1974, 1974-08, 1974-08-17 or '1974-08-17 18:30'
+    /// The date: 1970s, 1974, 1974-08, 1974-08-17 or '1974-08-17 18:30'
     #[arg(long, value_name = "DATE", value_parser = parse_date)]
     pub to: Option<String>,
     /// Shift the dates by this amount: -7h, 30m, '1d 2h', 2mo, -1y
@@ -60,6 +60,9 @@ pub struct SetDate {
     /// The photos whose albums disagree. Each of these albums then has what the user meant.
     #[arg(skip)]
     pub in_sight: InSight,
+    /// The time from which a shift by months is measured, if photos of other albums are shifted too. Otherwise it is the earliest photo's.
+    #[arg(skip)]
+    pub shift_from: Option<String>,
 }
 
 impl Typed for SetDate {
@@ -96,7 +99,10 @@ impl Command for SetDate {
         }
 
         let (album, select, in_sight) = (page.album()?, page.select()?, page.get("in_sight")?);
-        Ok(SetDate { to, shift, clear, select, in_sight, ..SetDate::default() }.in_album(album).into())
+        let shift_from = page.get("shift_from")?;
+        Ok(SetDate { to, shift, clear, select, in_sight, shift_from, ..SetDate::default() }
+            .in_album(album)
+            .into())
     })];
 
     type Scope = OfAlbum;
@@ -133,7 +139,11 @@ impl Command for SetDate {
             let views = which.select.add_stacked(node, album, views, Reach::Beneath);
             let shift = match &self.align[..] {
                 [moved, fixed] => Some(shift_to_align(album, &views, moved, fixed)?),
-                [] => shift,
+                [] => {
+                    let dates = views.iter().filter_map(|view| exact_time(view.image.taken.as_deref()));
+                    let from = exact_time(self.shift_from.as_deref()).or_else(|| dates.min());
+                    shift.map(|shift| as_duration(shift, from)).transpose()?
+                }
                 _ => return Err(refusal("--align takes two images".to_owned())),
             };
             let library = library_with(node, album);
@@ -147,11 +157,13 @@ impl Command for SetDate {
                 let seen = self.in_sight.photo_of(&stacks, view.image.hash).map(|(_, seen)| seen);
                 let taken = seen.map_or(taken, |seen| seen.taken.as_deref());
 
-                let time = match (&to, shift, taken.and_then(|taken| taken.parse::<DateTime>().ok())) {
+                let time = match (&to, shift, exact_time(taken)) {
                     (Some(day), _, Some(was)) if day.len() == DAY_LENGTH => {
                         Some(format!("{day}T{}", was.time()))
                     }
-                    (Some(beginning), ..) => Some(first_moment(beginning)),
+                    (Some(date), ..) => {
+                        Some(RoughDate::parse(date).map_or_else(|| first_moment(date), RoughDate::to_taken))
+                    }
                     (None, Some(shift), Some(was)) => Some(shifted(was, shift, &view.name)?),
                     (None, Some(_), None) => {
                         plan.reply.undated.push(view.name.clone());
@@ -168,9 +180,21 @@ impl Command for SetDate {
     }
 }
 
+/// `None` if there is no date, or only a rough one.
+fn exact_time(taken: Option<&str>) -> Option<DateTime> {
+    taken.filter(|taken| RoughDate::of(taken).is_none())?.parse().ok()
+}
+
+/// A clock is wrong by one duration, while months differ in length. So the shift is measured once, and the photos keep their distances.
+fn as_duration(shift: Span, from: Option<DateTime>) -> Result<SignedDuration> {
+    let Some(from) = from else { return Ok(SignedDuration::ZERO) };
+    let to = from.checked_add(shift).map_err(|_| out_of_range("the photos"))?;
+    Ok(to.duration_since(from))
+}
+
 /// The shift that gives the image `moved` the time of the image `fixed`. Only the first may be among the `selected` ones, or else the
 /// two would not meet.
-fn shift_to_align(album: &Album, selected: &[ImageView], moved: &str, fixed: &str) -> Result<Span> {
+fn shift_to_align(album: &Album, selected: &[ImageView], moved: &str, fixed: &str) -> Result<SignedDuration> {
     let time_of = |name: &str, has_to_be_selected: bool| {
         let image = image_named(album, name)?.image;
         if selected.iter().any(|view| view.image.hash == image.hash) != has_to_be_selected {
@@ -182,21 +206,23 @@ fn shift_to_align(album: &Album, selected: &[ImageView], moved: &str, fixed: &st
                 hint,
             ));
         }
-        let time = image.taken.and_then(|taken| taken.parse::<DateTime>().ok());
-        time.ok_or_else(|| Failure::new(Code::Usage, format!("{name:?} has no date"), "name another image"))
+        let time = exact_time(image.taken.as_deref());
+        time.ok_or_else(|| {
+            Failure::new(Code::Usage, format!("{name:?} has no exact date"), "name another image")
+        })
     };
     let (from, to) = (time_of(moved, true)?, time_of(fixed, false)?);
 
-    // In seconds, since months and years differ in length.
-    Span::new().try_seconds(to.duration_since(from).as_secs()).map_err(|_| {
-        Failure::new(Code::Usage, "the two dates are too far apart", "set one of them with --to first")
-    })
+    Ok(to.duration_since(from))
 }
 
-fn shifted(time: DateTime, shift: Span, name: &str) -> Result<String> {
-    let time = time.checked_add(shift).ok().filter(|time| time.year() >= 1000).ok_or_else(|| {
-        let message = format!("the shift takes {name:?} out of the years 1000 to 9999");
-        Failure::new(Code::Usage, message, "m are minutes, mo months and y years")
-    })?;
-    Ok(time.strftime("%Y-%m-%dT%H:%M:%S").to_string())
+fn shifted(time: DateTime, shift: SignedDuration, name: &str) -> Result<String> {
+    let time = time.checked_add(shift).ok().filter(|time| time.year() >= 1000);
+    let time = time.ok_or_else(|| out_of_range(&format!("{name:?}")))?;
+    Ok(RoughDate::avoided_by(time.strftime("%Y-%m-%dT%H:%M:%S").to_string()))
+}
+
+fn out_of_range(what: &str) -> Failure {
+    let message = format!("the shift takes {what} out of the years 1000 to 9999");
+    Failure::new(Code::Usage, message, "m are minutes, mo months and y years")
 }

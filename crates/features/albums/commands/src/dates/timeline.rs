@@ -7,6 +7,7 @@ use commands_core::selection::all_albums::{AllAlbumsFlag, Meant, Shelf};
 use commands_core::selection::entries::heads;
 use commands_core::selection::select::{SelectFlags, StackFlags};
 use commands_core::selection::twins::glances_once;
+use crdt::note::RoughDate;
 
 const MONTHS: [&str; 12] =
     ["Jan", "Feb", "Mar", "Apr", "May", "Jun", "Jul", "Aug", "Sep", "Oct", "Nov", "Dec"];
@@ -77,7 +78,7 @@ impl Command for Timeline {
         let count = move |shelf: &Shelf<'_>| {
             let mut counts = ImageCounts { album: shelf.name(), total: 0, undated: 0, years: Vec::new() };
             if self.select.stacks && !self.select.narrows() {
-                shelf.tops().iter().for_each(|top| counts.add_day(top.day));
+                shelf.tops().iter().for_each(|top| counts.add_day(top.day, top.time_of_day));
                 return Ok(counts);
             }
 
@@ -108,12 +109,17 @@ impl Command for Timeline {
 impl ImageCounts {
     fn add(&mut self, taken: Option<&str>) {
         let number = |digits: std::ops::Range<usize>| taken?.get(digits)?.parse::<u16>().ok();
-        self.add_month(number(0..4), number(5..7));
+        let has_month = tells_month(taken.and_then(RoughDate::of));
+        self.add_month(number(0..4), number(5..7).filter(|_| has_month));
     }
 
     /// `day` is the number `YYYYMMDD`, or 0.
-    fn add_day(&mut self, day: u32) {
-        self.add_month((day > 0).then_some((day / 10_000) as u16), Some((day / 100 % 100) as u16));
+    fn add_day(&mut self, day: u32, time_of_day: u32) {
+        let has_month = tells_month(RoughDate::of_numbers(day, time_of_day));
+        self.add_month(
+            (day > 0).then_some((day / 10_000) as u16),
+            has_month.then_some((day / 100 % 100) as u16),
+        );
     }
 
     fn add_month(&mut self, year: Option<u16>, month: Option<u16>) {
@@ -133,6 +139,10 @@ impl ImageCounts {
             counts.months[usize::from(month) - 1] += 1;
         }
     }
+}
+
+fn tells_month(rough: Option<RoughDate>) -> bool {
+    matches!(rough, None | Some(RoughDate::Month(..)))
 }
 
 impl Show for ImageCounts {

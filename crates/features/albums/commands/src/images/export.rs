@@ -247,8 +247,14 @@ pub struct ExportReport {
     /// Files of such exports that show what is now hidden or purged, and stay because they were changed or cannot be deleted.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub not_deleted: Vec<String>,
+    /// Whether the home's disk was too full to note the files. A later export then leaves them as they are.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_unnoted: bool,
     /// How many of the images the album shows turned. Their files are not.
     pub turned: u64,
+    /// Images whose files lack a date or a place that a member has set, because their format cannot take it.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub uncorrected: Vec<String>,
     /// Images whose files have only the first of their frames or pages.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub first_frame_only: Vec<String>,
@@ -264,6 +270,7 @@ impl Command for Export {
     const NAME: &str = "export";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_COPIES_OUT: bool = true;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 
@@ -356,9 +363,15 @@ impl Show for ExportReport {
                 &self.not_deleted,
                 "warning: of a photo that is now hidden or purged, but changed or locked, so not deleted",
             )
+            + &note(&self.uncorrected, crate::images::save::UNCORRECTED_REMARK)
             + &note(&cleared.waiting, WAITING_REMARK)
             + &note(&cleared.removed, REMOVED_REMARK)
             + &note(&cleared.recovered, RECOVERED_REMARK)
+            + if self.is_unnoted {
+                "the home's disk is full, so a later export will not update or delete these files\n"
+            } else {
+                ""
+            }
             + &crate::images::save::turned_note(self.turned);
         notes.extend(first_frame_note(&self.first_frame_only).map(|note| note + "\n"));
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }

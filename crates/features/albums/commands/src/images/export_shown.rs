@@ -46,6 +46,7 @@ impl Command for ExportShown {
     const NAME: &str = "export-shown";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_COPIES_OUT: bool = true;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     type Scope = OfAlbum;
@@ -88,9 +89,10 @@ impl Command for ExportShown {
         let writer = DeliveryWriter::new(delivery.clone(), folder)?;
         let result = Box::pin(write(call.node, writer, listing, call.progress)).await;
 
-        let Leftovers { deleted, not_updated, not_deleted } =
+        let Leftovers { deleted, not_updated, not_deleted, is_unnoted } =
             delivery.finish(call.progress.is_closed()).await?;
-        let with_leftovers = |report| ExportReport { deleted, not_updated, not_deleted, ..report };
+        let with_leftovers =
+            |report| ExportReport { deleted, not_updated, not_deleted, is_unnoted, ..report };
         match result {
             Ok(report) => Ok(with_leftovers(report)),
             Err(failure) => match failure.reply() {
@@ -178,6 +180,12 @@ pub(super) async fn write(
     let mut as_stored = Vec::new();
     let mut to_make = Vec::new();
     for (image, finishing) in images {
+        let keeps_format =
+            matches!(&finishing, Ok(work) if work.as_ref().is_none_or(|work| work.only_strips));
+        if keeps_format && image.film_facts.lacks_corrections(purpose) {
+            report.uncorrected.push(image.shown_name.clone());
+        }
+
         match finishing {
             Ok(Some(finishing)) => to_make.push((image, finishing)),
             Ok(None) => as_stored.push(image),

@@ -5,7 +5,7 @@
 //! A JPEG keeps its pixels, and is turned by its orientation tag. Few programs obey that tag in other formats, so those are written
 //! anew. So is the edit of a scan, which albums keep as a WebP: print shops take a PNG. If the user asks for JPEGs
 //! ([`JpegWish`]), every other picture is written anew too, and so is a JPEG that is too large. If the user asks for files without
-//! places, the place is removed last. A video may be too long for the memory, so it is never finished ([`ExportPurpose::changes_to`]).
+//! places, the place is removed last. A video may be too long for the memory, so it has its own way (`sent_film.rs`).
 //!
 //! A covered picture names nobody, since any of its names may be that of the hidden person.
 //!
@@ -15,10 +15,10 @@ use std::path::Path;
 
 use codec::{Media, Metadata, UndecodedMedia};
 use crdt::fact::{Image, Shape};
-use crdt::note::{Field, Source};
+use crdt::note::{Field, RoughDate, Source};
 use decoder::Decoder;
 use decoder::explain::ExplainedError as _;
-use metadata::rewrite::{turned_jpeg, with_album_words, with_credits, without_people};
+use metadata::rewrite::{turned_jpeg, with_album_words, without_people};
 use metadata::{Credits, Sphere};
 use node::images::album_words::noted_credits;
 use node::photos::photo::Photo;
@@ -142,11 +142,10 @@ fn media_of(image: &Image) -> Option<Media> {
 }
 
 /// Whether somebody has set a photo's date or place. What an import has found in a sidecar mostly repeats the file.
-fn is_corrected_by_member(among: &[&Album], photo: &BlobHash) -> bool {
-    let has_set = |album: &Album, field| {
+pub(super) fn is_set_by_member(among: &[&Album], photo: &BlobHash, field: Field) -> bool {
+    among.iter().any(|album| {
         album.noted(photo, field).is_some_and(|value| album.source(photo, field, value) == Source::Member)
-    };
-    among.iter().any(|album| has_set(album, Field::Place) || has_set(album, Field::Taken))
+    })
 }
 
 fn media_after_turn(stored: Media) -> Option<Media> {
@@ -287,7 +286,10 @@ impl Finishing {
         let is_convertible = matches!(media_of(picture), Some(Media::Heic | Media::Tiff));
         let needs_corrections = (is_writable
             && (lacks_date || is_corrected(&named.hash) || is_corrected(&photo.hash)))
-            || (is_convertible && is_corrected_by_member(among, &photo.hash));
+            || (is_convertible
+                && [Field::Taken, Field::Place]
+                    .into_iter()
+                    .any(|field| is_set_by_member(among, &photo.hash, field)));
 
         let is_converted = conversion.is_some() || new_format.is_some();
         if turn == 0 && picture.version.is_none() && !is_converted && !needs_corrections {
@@ -296,7 +298,7 @@ impl Finishing {
 
         // A zone tells roughly where a photo was taken, so others do not get it.
         let with_zone = taken.and_then(|taken| album.with_noted_zone(&photo.hash, taken));
-        let taken = with_zone.filter(|_| !purpose.is_for_others()).or(taken).map(str::to_owned);
+        let taken = with_zone.filter(|_| !purpose.is_for_others()).or(taken).map(RoughDate::told);
         let place = [named, photo].into_iter().find_map(|image| Photo::among(among, image.hash).place());
 
         let is_covered = picture.version.is_some() && Edits::of(album).hides(picture.hash);
@@ -537,12 +539,10 @@ impl Finishing {
         let touches = LastTouches {
             resolution: self.dots_per_inch.map(Resolution),
             origin: Origin { taken: self.taken.clone(), place },
+            credits: if recipient == FileRecipient::Member { credits } else { Credits::default() },
             wipes_second_pictures: false,
         };
-        let mut bytes = touches.give_to(bytes);
-        if recipient == FileRecipient::Member {
-            bytes = with_credits(bytes, &credits);
-        }
+        let bytes = touches.give_to(bytes);
         Ok(FinishedFile { bytes: self.with_words(bytes, recipient), lacks_turn, lacks_frames })
     }
 
@@ -633,5 +633,6 @@ pub async fn find_source_facts(
     Ok(SourceFacts {
         resolution: of_original.resolution.or(of_picture.resolution),
         place: of_original.place.or(of_picture.place),
+        credits: of_original.credits.or(of_picture.credits),
     })
 }

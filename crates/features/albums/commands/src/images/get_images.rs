@@ -6,6 +6,7 @@ use commands_core::changes::moment::{Moment, read_album_at};
 use commands_core::common::recoverable::Recoverable;
 use commands_core::prelude::*;
 use commands_core::selection::all_albums::{ALL_ALBUMS, AllAlbumsFlag, Meant, Shelf, Shelved};
+use commands_core::selection::entries::taken_text;
 use commands_core::selection::entries::{
     ListPart, day_text, heads, hold_note, rating_text, remarks, remarks_with, word_lines,
 };
@@ -247,10 +248,8 @@ fn time_text(image: &ImageEntry, sort: Option<Sort>) -> String {
         (Some(Sort::Date), _) => {
             format!("{} {}", terminal::time::date(&image.added), terminal::time::time_of_day(&image.added))
         }
-        (Some(Sort::Taken), Some(taken)) => {
-            shorten(&taken.replacen('T', " ", 1), "YYYY-MM-DD HH:MM:SS".len())
-        }
-        (_, taken) => day_text(taken.as_deref()).to_owned(),
+        (Some(Sort::Taken), Some(taken)) => shorten(&taken_text(taken), "YYYY-MM-DD HH:MM:SS".len()),
+        (_, taken) => day_text(taken.as_deref()),
     }
 }
 

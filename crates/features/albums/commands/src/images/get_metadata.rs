@@ -2,6 +2,7 @@
 //!
 //! Effects of `get-metadata`: none.
 
+use commands_core::selection::entries::taken_text;
 use node::images::view::describe;
 
 use crate::albums::about::AboutAlbum;
@@ -179,7 +180,7 @@ fn image_block(DescribedImage { image, facts }: &DescribedImage, paint: Paint) -
     let author = shorten(&image.author, USER_NAME_COLUMNS);
     let added = shorten(&terminal::time::date_and_time(&image.added), 24);
     let mut lines = vec![properties.join("  "), format!("added by {author} {added}")];
-    let when = image.taken.as_ref().map(|taken| format!(" {}", shorten(&taken.replacen('T', " ", 1), 30)));
+    let when = image.taken.as_ref().map(|taken| format!(" {}", shorten(&taken_text(taken), 30)));
     let place = facts.place.as_ref().map(|place| format!(" in {}", shorten(&place.to_string(), 80)));
     let camera = facts.camera.as_ref().map(|camera| format!(" with {}", shorten(camera, 64)));
     let taken: String = [when, place, camera].into_iter().flatten().collect();

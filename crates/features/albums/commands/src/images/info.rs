@@ -2,6 +2,7 @@
 //!
 //! Effects of `info`: none.
 
+use commands_core::selection::entries::taken_text;
 use std::io::{Read as _, Seek as _, SeekFrom};
 use std::path::Path;
 
@@ -187,6 +188,7 @@ fn label_of(work: &OverruledWork) -> &str {
         "tag" => "tags",
         "person" => "people",
         "top" => "versions",
+        "position" => "chapter",
         _ => "file",
     }
 }
@@ -203,7 +205,7 @@ impl Show for ImageInfo {
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let ImageDetails { album, image, versions, ratings, others, .. } = &self.details;
-        let time = |time: &String| time.replacen('T', " ", 1);
+        let time = |time: &String| taken_text(time);
         let mut taken = image.taken.as_ref().map_or("not known".to_owned(), time);
         let mut origin = Vec::from_iter(self.taken_from.as_ref().map(CameFrom::text));
         if image.taken != self.taken_by_file {
@@ -236,13 +238,14 @@ impl Show for ImageInfo {
             };
             format!("{} ({part}, {})", it.name, human::bytes(it.size))
         };
-        let fields: [(&str, Vec<String>); 14] = [
+        let fields: [(&str, Vec<String>); 15] = [
             (
                 "caption",
                 image.caption.iter().flatten().flat_map(|it| it.lines()).map(str::to_owned).collect(),
             ),
             ("tags", vec![image.tags.clone().unwrap_or_default().join(", ")]),
             ("people", vec![image.people.join(", ")]),
+            ("chapter", image.chapter.iter().cloned().collect()),
             ("taken", vec![taken]),
             ("place", self.place.iter().map(Place::to_string).chain(position).collect()),
             ("camera", self.camera.iter().cloned().collect()),

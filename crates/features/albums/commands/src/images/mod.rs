@@ -26,6 +26,7 @@ pub mod rate_image;
 pub mod remove_image;
 pub mod replaced_edits;
 pub mod save;
+pub mod sent_film;
 pub mod turning;
 pub mod watch_folder;
 pub mod watched_album;

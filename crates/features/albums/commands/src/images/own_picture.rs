@@ -1,5 +1,6 @@
 //! The picture that `save` and `open` give for a name: the one that the album shows, as a finished file (`finished.rs`).
 
+use super::sent_film::FilmFacts;
 use codec::Media;
 use crdt::ImageView;
 use node::stacks::{self, Stacks};
@@ -15,8 +16,9 @@ use commands_core::prelude::*;
 pub struct OnePicture {
     /// The names are those of the image that the user has named. The hash is that of the stored file of its picture.
     pub image: LocalImage,
-    /// `None` if the stored file goes out as it is.
+    /// `None` if the picture is not made anew.
     pub finished: Option<FinishedFile>,
+    pub(crate) film_facts: FilmFacts,
 }
 
 impl OnePicture {
@@ -32,7 +34,7 @@ impl OnePicture {
             let album = node.album(album_label.as_deref())?;
             let named = image_named(album, &name)?;
             if purpose == ExportPurpose::Archive {
-                return Ok((LocalImage::of(album, named), None));
+                return Ok((LocalImage::of(album, named), None, FilmFacts::default()));
             }
 
             let stacks = stacks::current(node, album);
@@ -48,16 +50,19 @@ impl OnePicture {
                 None => Finishing::of(album, &[album], &picture.image, &photo.image, &named.image, wishes)?,
             };
 
+            let film_facts = FilmFacts::of(album, &[album], &picture.image, &photo.image, &named.image);
             let file_name = Finishing::file_name(finishing.as_ref(), &picture.image, &named.image);
             let image = LocalImage { name: named.name, file_name, ..LocalImage::of(album, picture) };
-            Ok::<_, Failure>((image, finishing))
+            Ok::<_, Failure>((image, finishing, film_facts))
         };
-        let (image, finishing) = node.read_snapshot(plan).await??;
+        let (image, finishing, film_facts) = node.read_snapshot(plan).await??;
         fetch(node, &image, progress_sender).await?;
 
-        let Some(finishing) = finishing else { return Ok(OnePicture { image, finished: None }) };
+        let Some(finishing) = finishing else {
+            return Ok(OnePicture { image, finished: None, film_facts });
+        };
         let file = Box::pin(make_finished(node, image.hash, &image.name, finishing, progress_sender)).await?;
-        Ok(OnePicture { image, finished: Some(file) })
+        Ok(OnePicture { image, finished: Some(file), film_facts })
     }
 
     /// Whether the album shows it turned, and its file is not.

@@ -1,7 +1,7 @@
 //! Why a file leaves calotype. The purpose decides its bytes, and has no default: each request that hands out files names one.
 //!
 //! A file leaves in one of two ways, and both take the purpose. Either it is made in memory (`finished.rs`), and [`ExportPurpose::fit`] has
-//! the last word. Or the stored file is sent piece by piece, with the changes that [`ExportPurpose::changes_to`] has found.
+//! the last word. Or the stored file is sent piece by piece, as `sent_film.rs` describes it.
 //! Only a backup has no choice: it is a copy of the store, which checks each file against its hash.
 
 use std::fs::File;
@@ -57,9 +57,9 @@ impl ExportPurpose {
         self.is_for_others() || !self.keeps_place()
     }
 
-    /// What has to be overwritten while this stored file is sent. Only an MP4 or a MOV can lose its place in this way, so any other file
-    /// is refused if it has to. Blocks.
-    pub fn changes_to(self, stored: &Path, words: &AlbumWords) -> Result<FilmChanges> {
+    /// What has to be overwritten in this stored file, for a sender that cannot change its length. Only an MP4 or a MOV can lose its
+    /// place in this way, so any other file is refused if it has to. Blocks.
+    pub fn changes_to(self, stored: &Path) -> Result<FilmChanges> {
         if self.keeps_place() {
             return Ok(FilmChanges::default());
         }
@@ -70,17 +70,21 @@ impl ExportPurpose {
         }
 
         let film = File::open(stored).map_err(|error| read_failure(&error))?;
-        // Nothing in a film may move, so its words stay or go as a whole.
-        let notes = match self {
-            ExportPurpose::ForOthers { .. } => FilmNotes::None,
-            _ if has_outdated_words(&film, words.caption.as_deref(), &words.tags) => FilmNotes::Camera,
-            _ => FilmNotes::Own,
-        };
+        let notes = self.notes_of(&film, &AlbumWords::default());
 
         let changes = FilmChanges::find(film, notes).map_err(|error| read_failure(&error))?;
         match changes.unread {
             Some(part) => Err(cannot_check(part)),
             None => Ok(changes),
+        }
+    }
+
+    /// Which notes a video keeps. Its words stay or go as a whole. Blocks.
+    pub(super) fn notes_of(self, film: &File, words: &AlbumWords) -> FilmNotes {
+        match self {
+            ExportPurpose::ForOthers { .. } => FilmNotes::None,
+            _ if has_outdated_words(film, words.caption.as_deref(), &words.tags) => FilmNotes::Camera,
+            _ => FilmNotes::Own,
         }
     }
 
@@ -99,7 +103,7 @@ impl ExportPurpose {
     }
 }
 
-fn cannot_check(part: &str) -> Failure {
+pub(super) fn cannot_check(part: &str) -> Failure {
     let why = format!("calotype cannot check {}, which may tell the location", clean(part));
     Failure::new(Code::NotAnImage, why, KEEP_GPS_HINT)
 }

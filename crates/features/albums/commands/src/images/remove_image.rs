@@ -130,7 +130,7 @@ impl Command for RemoveImage {
         };
 
         Ok(match removal.removed.split_first() {
-            Some((RemovedEntry { name, hash }, with)) if is_single_name => {
+            Some((RemovedEntry { name, hash, .. }, with)) if is_single_name => {
                 let (name, hash, with) = (name.clone(), *hash, with.to_vec());
                 RemovedImage { album: removal.album, name, hash, with, left: removal.left }.into()
             }
@@ -153,7 +153,7 @@ impl RemoveImage {
         (Some(image.removed_by) == node.user() && stacks.is_beneath(&image.image.hash)).then(|| {
             RemovedImages {
                 album: album.name().to_owned(),
-                removed: vec![RemovedEntry { name: image.name.clone(), hash: image.image.hash.into() }],
+                removed: vec![RemovedEntry::of(view_of_removed(image))],
                 photos: PhotoCount::default(),
                 left: Vec::new(),
                 command: None,
@@ -179,8 +179,7 @@ async fn remove_images(
             twins::keep_one(&mut left);
         }
         let photos = Photos::of_album(node, album).count_tops(views.iter().map(|view| view.image.hash));
-        let removed_entries =
-            views.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.into() });
+        let removed_entries = views.into_iter().map(RemovedEntry::of);
         let left = left.into_iter().map(|view| view.name).collect();
         let removal = RemovedImages {
             album: album.name().to_owned(),
@@ -358,7 +357,12 @@ impl Show for RemovedImage {
             );
         }
         let out = format!("removed {} from {}", clean(&self.name), clean(&self.album));
-        let names: Vec<String> = self.with.iter().map(|image| image.name.clone()).collect();
+        let (versions, others): (Vec<_>, Vec<_>) = self.with.iter().partition(|image| image.is_version);
+        let mut names: Vec<String> = others.iter().map(|image| image.name.clone()).collect();
+        names.extend(
+            (!versions.is_empty()).then(|| human::count(versions.len() as u64, "version", "versions")),
+        );
+
         let page = match names.is_empty() {
             true => page_with_next(out, "\0/undo brings it back"),
             false => page_with_next(
@@ -376,8 +380,8 @@ impl Show for RemovedImages {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let names: Vec<String> = self.removed.iter().map(|image| image.name.clone()).collect();
-        let count = self.photos.with_files(names.len() as u64);
+        let names = RemovedEntry::names_for_people(self.removed.iter());
+        let count = self.photos.with_files(self.removed.len() as u64);
         // `list_names` cleans the names.
         let out = format!("removed {count} from {}: {}", clean(&self.album), human::list_names(&names, 5));
         Page { notes: left_note(&self.left), ..page_with_next(out, "\0/undo brings them back, \0/getImages") }

@@ -6,10 +6,12 @@ use commands_core::selection::short_names::TypedNames;
 use std::ffi::OsString;
 use std::path::Path;
 
+use crate::images::sent_film::SentFilm;
 use album_import::IMAGE_ENDINGS;
+use decoder::explain::read_head;
 use node::stacks::{self, Reach};
 use node::storage::blobs::{discard_if_damaged, reporting_bytes};
-use platform::disk::Destination;
+use platform::disk::{Destination, IfExists};
 use store::BlobError;
 
 use crate::images::export::ExportReport;
@@ -20,11 +22,16 @@ use crate::images::finished::FileWishes;
 use crate::images::own_picture::{OnePicture, picture_for};
 use crate::images::purpose::ExportPurpose;
 use crate::images::writing::shown::finished_images;
-use crate::images::writing::{FolderWriter, create_folder, images_to_write, io_failure};
+use crate::images::writing::{
+    FolderWriter, ImageToWrite, create_folder, images_to_write, io_failure, write_film,
+};
 use commands_core::outsiders::is_edited;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::{ImageChoice, means_one_image};
 use commands_core::selection::select::{SelectFlags, StackFlags};
+
+pub(crate) const UNCORRECTED_REMARK: &str =
+    "without the corrected date or place, which only export --sidecars gives for this format";
 
 /// Save images to a file or folder, as the album shows them
 ///
@@ -153,6 +160,9 @@ pub struct SavedFile {
     /// Whether the album shows the image turned, and this file is not.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub lacks_turn: bool,
+    /// Whether it lacks a date or a place that a member has set, because its format cannot take it.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_uncorrected: bool,
     /// Names the source if only the first of its frames or pages was used.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub first_frame_only: Vec<String>,
@@ -173,6 +183,7 @@ impl Command for Save {
     const NAME: &str = "save";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_COPIES_OUT: bool = true;
     needs_one_album!(ReadsFiles);
 
     type Scope = OfAlbum;
@@ -221,21 +232,27 @@ impl Command for Save {
 
         let size = match &picture.finished {
             Some(file) => {
+                refuse_other_format(&file.bytes, &picture.image.name, &path)?;
                 path = with_ending_for(&file.bytes, path);
                 let (destination, bytes) = (Destination::new(&path, self.force), file.bytes.clone());
                 let written = blocking(move || destination.write(&bytes)).await;
                 written.map_err(|error| io_failure(&path, error))?;
                 file.bytes.len() as u64
             }
-            None => copy_stored(call.node, &picture.image, path.clone(), self.force, call.progress).await?,
+            None => {
+                let destination = Destination::new(&path, self.force);
+                copy_stored(call.node, &picture, self.purpose, destination, call.progress).await?
+            }
         };
 
-        let (lacks_turn, first_frame_only) = (picture.lacks_turn(), picture.first_frame_only());
+        let lacks_turn = picture.lacks_turn() && !picture.film_facts.is_turned();
+        let first_frame_only = picture.first_frame_only();
         Ok(SavedFile {
             name: picture.image.name,
             path: path.display().to_string(),
             size,
             lacks_turn,
+            is_uncorrected: picture.finished.is_none() && picture.film_facts.lacks_corrections(self.purpose),
             first_frame_only,
             left,
         }
@@ -254,17 +271,51 @@ fn with_ending_for(file: &[u8], path: PathBuf) -> PathBuf {
     }
 }
 
-/// Returns the size of the file.
+/// Refuses an ending that promises another format than the file has. The ending of its own name is never refused.
+fn refuse_other_format(head: &[u8], name: &str, path: &Path) -> Result<()> {
+    let ending_of =
+        |path: &Path| path.extension().map(|ending| ending.to_string_lossy().to_ascii_lowercase());
+    let promised = ending_of(path).filter(|ending| IMAGE_ENDINGS.contains(&&ending[..]));
+    let promised = promised.filter(|ending| Some(ending) != ending_of(Path::new(name)).as_ref());
+    let fitting = codec::file_name_endings(head);
+
+    match promised.zip(fitting) {
+        Some((promised, fitting)) if !fitting.contains(&&promised[..]) => {
+            let why = format!("{} cannot be saved as a .{promised} file", clean(name));
+            Err(Failure::new(
+                Code::NotAnImage,
+                why,
+                "keep its ending; only photos are converted, to .jpg, .png or .webp",
+            ))
+        }
+        _ => Ok(()),
+    }
+}
+
+/// Writes a file that is not made anew. Returns its size.
 async fn copy_stored(
     node: &Handle,
-    image: &LocalImage,
-    path: PathBuf,
-    force: bool,
+    OnePicture { image, film_facts, .. }: &OnePicture,
+    purpose: ExportPurpose,
+    destination: Destination,
     progress_sender: &ProgressSender,
 ) -> Result<u64> {
-    let hash = image.hash;
+    let (hash, name, facts) = (image.hash, image.file_name.clone(), film_facts.clone());
     let blobs = reporting_bytes(&node.blobs, progress_sender.clone(), format!("saving {}", image.name));
-    let written_bytes = blocking(move || blobs.export(&hash.0, &path, force)).await;
+
+    let write = move || {
+        let stored = blobs.path(&hash.0).unwrap_or_default();
+        // Whoever asks for the stored bytes gets them under any name, and the door says what they are.
+        if purpose != ExportPurpose::Archive {
+            refuse_other_format(&read_head(&stored).unwrap_or_default(), &name, &destination.path)?;
+        }
+
+        Ok::<_, Failure>(match SentFilm::find(&stored, purpose, &facts)? {
+            Some(film) => write_film(&blobs, hash, &film, &destination).map(|()| film.size()),
+            None => blobs.export(&hash.0, &destination.path, destination.if_exists != IfExists::Refuse),
+        })
+    };
+    let written_bytes = blocking(write).await?;
 
     if matches!(written_bytes, Err(BlobError::Corrupt { .. })) {
         // Sets the damaged bytes aside, and has members send them again.
@@ -303,6 +354,7 @@ impl Command for SaveImages {
     const NAME: &str = "save-images";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_COPIES_OUT: bool = true;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(which.select);
     needs_one_album!(ReadsFiles);
@@ -333,7 +385,7 @@ impl SaveImages {
         let stacks = stacks::current(node, album);
         let mut chosen = self.which.find_stacked(node, album, Reach::Beneath)?;
 
-        let (mut images, mut refused) = (Vec::new(), Vec::new());
+        let (mut images, mut refused, mut uncorrected) = (Vec::new(), Vec::new(), Vec::new());
         if self.purpose != ExportPurpose::Archive {
             // An edit stands for its whole stack, whose other files may show what it leaves out.
             let files = chosen.iter().map(|view| view.image.hash);
@@ -359,15 +411,22 @@ impl SaveImages {
                 .filter(|(named, picture)| named == picture)
                 .map(|(named, _)| *named)
                 .collect();
-            let untouched = images
-                .extract_if(.., |(image, work)| matches!(work, Ok(None)) && unedited.contains(&image.hash));
-            let untouched: BTreeSet<BlobHash> = untouched.map(|(image, _)| image.hash).collect();
+            let untouched = images.extract_if(.., |(image, work)| {
+                matches!(work, Ok(None))
+                    && unedited.contains(&image.hash)
+                    && !image.film_facts.needs_work(self.purpose)
+            });
+            let untouched: Vec<ImageToWrite> = untouched.map(|(image, _)| image).collect();
+            let lacking = untouched.iter().filter(|image| image.film_facts.lacks_corrections(self.purpose));
+            uncorrected = lacking.map(|image| image.shown_name.clone()).collect();
+
+            let untouched: BTreeSet<BlobHash> = untouched.iter().map(|image| image.hash).collect();
             chosen.retain(|view| untouched.contains(&view.image.hash));
         }
         images.extend(images_to_write(album, chosen).into_iter().map(|image| (image, Ok(None))));
 
         let (album, dir) = (album.name().to_owned(), self.dir.display().to_string());
-        let report = ExportReport { album, dir, refused, ..ExportReport::default() };
+        let report = ExportReport { album, dir, refused, uncorrected, ..ExportReport::default() };
         Ok(Listing { report, images, purpose: self.purpose })
     }
 }
@@ -379,6 +438,9 @@ impl Show for SavedFile {
         notes.extend(
             commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),
         );
+        if self.is_uncorrected {
+            notes += &format!("{UNCORRECTED_REMARK}\n");
+        }
         if !self.left.is_empty() {
             notes += &format!("a folder as the path would also take {}\n", human::list_names(&self.left, 5));
         }

@@ -273,7 +273,7 @@ impl Show for NotedImages {
 impl NotedImages {
     fn changes_page(&self) -> Page {
         let mut notes = names_note("so already", &self.unchanged, 5)
-            + &names_note("without a date to shift, which \0/setDate --to gives", &self.undated, 5)
+            + &names_note("without an exact date to shift, which \0/setDate --to gives", &self.undated, 5)
             + &replaced_edit_line(&self.replacement_seen_by);
         if self.field == Field::Listed
             && self.changed.iter().any(|it| it.value.as_deref() == Some(note::people::FORGOTTEN))

@@ -44,7 +44,7 @@ fn dates_are_mended_counted_and_select() {
     alice.ok(&["set-date", "c.bmp", "--to", "1965"]);
     let shifted = alice.json(&["set-date", "a.bmp", "d.bmp", "--shift", "-7h"]);
     assert_eq!((&shifted["album"], &shifted["undated"]), (&json!("trip"), &json!(["d.bmp"])));
-    let dates = json!(["2024-07-31T20:00:00", "2024-08-31T23:59:59", "1965-01-01T00:00:00", null]);
+    let dates = json!(["2024-07-31T20:00:00", "2024-08-31T23:59:59", "1965-01-01T04:44:42", null]);
     assert_eq!(each(&alice, "taken", &[]), dates);
     assert_eq!(each(&alice, "name", &["--taken", "2024-07..2024-08"]), json!(["a.bmp", "b.bmp"]));
     assert_eq!(each(&alice, "name", &["--taken", "2024", "-r", "-n", "1"]), json!(["b.bmp"]));

@@ -100,6 +100,11 @@ impl WordsReader {
         self.found.lock().files.entry(path.to_owned()).or_default().date_entry(path, changed)
     }
 
+    /// See [`FileWords::own_date`].
+    pub(crate) fn own_date(&self, path: &Path, decoded: Option<Moment>) -> Option<Moment> {
+        self.found.lock().files.get(path).unwrap_or(&FileWords::default()).own_date(decoded)
+    }
+
     /// Whether a sidecar gives the file a place.
     pub(crate) fn tells_place(&self, path: &Path) -> bool {
         self.found.lock().either_way(path).any(|told| told.place.is_some())

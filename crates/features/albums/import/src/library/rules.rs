@@ -12,6 +12,7 @@
 //! within [`SAME_PLACE_DEGREES`]. Google's date yields to the file's if it is that of the upload. The sidecar of an export has no
 //! gaps to fill. `namesakes` decides which files a sidecar is about.
 
+use crdt::note::RoughDate;
 use std::path::Path;
 
 use codec::Moment;
@@ -77,6 +78,8 @@ pub struct FileWords {
     /// That of the camera's clock, if a sidecar has a date to compare: `+02:00`.
     zone: Option<String>,
     has_own_zone: bool,
+    /// The file's own date, if it states only a decade, a year or a month.
+    rough_date: Option<RoughDate>,
     /// The date of the XMP sidecar with its time zone, unless the file states the same.
     pub taken_with_zone: Option<String>,
 }
@@ -117,6 +120,7 @@ impl FileWords {
         FileWords {
             taken_with_zone: taken_with_zone.filter(|told| file.taken_with_zone.as_ref() != Some(told)),
             has_own_zone: file.taken_with_zone.is_some(),
+            rough_date: file.short_date.as_deref().and_then(RoughDate::parse),
             zone: file.zone.clone().filter(|_| words.taken.is_some()),
             words,
             turn: turn.unwrap_or(0),
@@ -126,6 +130,15 @@ impl FileWords {
             mending_time: json_time.filter(|_| !export.is_dated_by_upload),
             json_source,
             is_film,
+        }
+    }
+
+    /// The date that a file states itself. `decoded` is what its decoder has found, which fills a mere year up to its first moment.
+    pub(crate) fn own_date(&self, decoded: Option<Moment>) -> Option<Moment> {
+        let is_exact = |date: &Moment| self.rough_date.is_none() || !date.second.ends_with("-01T00:00:00");
+        match decoded.filter(is_exact) {
+            Some(exact) => Some(Moment { second: RoughDate::avoided_by(exact.second), ..exact }),
+            None => self.rough_date.map(|date| Moment { second: date.to_taken(), micros: 0 }),
         }
     }
 
@@ -201,6 +214,12 @@ fn first<T>(told: impl IntoIterator<Item = (Option<T>, Source)>) -> Option<(T, S
 
 /// Reads a date of XMP. Also tells how many bytes of `YYYY-MM-DDTHH:MM:SS` it states.
 pub(super) fn stated_date(text: &str) -> Option<(Moment, usize)> {
+    if let Some(rough) = RoughDate::parse(text) {
+        // All years of a decade have the same first three digits.
+        let known_len = if matches!(rough, RoughDate::Decade(_)) { 3 } else { text.len() };
+        return Some((Moment { second: rough.to_taken(), micros: 0 }, known_len));
+    }
+
     let rest = "0000-01-01".get(text.len()..).unwrap_or_default();
     let date = Moment::read(format!("{text}{rest}").as_bytes())?;
     let has_seconds = text.as_bytes().get(16) == Some(&b':');

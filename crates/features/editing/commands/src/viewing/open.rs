@@ -51,7 +51,7 @@ impl Command for Locate {
             OnePicture::find(call.node, (call.album, self.name), purpose, None, call.progress).await?;
         let (lacks_turn, fitting_name) = (picture.lacks_turn(), picture.fitting_name());
         let first_frame_only = picture.first_frame_only();
-        let OnePicture { image, finished } = picture;
+        let OnePicture { image, finished, .. } = picture;
 
         let path = match finished.zip(fitting_name) {
             Some((file, name)) => {
@@ -66,6 +66,7 @@ impl Command for Locate {
             path: path.display().to_string(),
             size: path.metadata().map_or(0, |about| about.len()),
             lacks_turn,
+            is_uncorrected: false,
             first_frame_only,
             left: Vec::new(),
         })

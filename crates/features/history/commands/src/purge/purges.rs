@@ -214,7 +214,9 @@ fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
         user: node.name_of(&purges[0].user),
         at: rfc3339(purges[0].at),
         expired: purges[0].is_expiry,
-        images: images.map(|(name, hash)| RemovedEntry { name, hash: hash.into() }).collect(),
+        images: images
+            .map(|(name, hash)| RemovedEntry { name, hash: hash.into(), is_version: false })
+            .collect(),
         seconds_left: time_left.as_secs() + u64::from(time_left.subsec_nanos() > 0),
         devices: device_states(node, album, &ops),
     }

@@ -337,8 +337,7 @@ fn plan(
         }
         lines.extend(copy_lines(album, &kept, is_best, &going, now));
         draft.removes.extend(going.iter().map(|view| view.id));
-        let removed =
-            going.into_iter().map(|view| RemovedEntry { name: view.name, hash: view.image.hash.into() });
+        let removed = going.into_iter().map(RemovedEntry::of);
         kept_groups.push(KeptGroup {
             name: kept.name,
             hash: kept.image.hash.into(),

@@ -155,19 +155,28 @@ impl Catalog {
         }
     }
 
+    /// Adds a text that many pictures have, and keeps it once.
+    pub fn add_shared_text(&mut self, field: Field, text: &str, pictures: Vec<u32>) {
+        self.labels.push(Label { field, shown: text.to_owned(), folded: fold(text), pictures });
+    }
+
     /// Adds a text of a picture.
     pub fn add_text(&mut self, picture: u32, field: Field, text: &str) {
         self.texts.add(picture, field, text);
     }
 
-    /// Forgets the captions, tags, comments and people, which change far more often than the pictures. The people must be the labels
-    /// that were added last.
+    /// Forgets the captions, tags, comments, chapters and people, which change far more often than the pictures. The chapters and people
+    /// must be the labels that were added last.
     pub fn forget_notes(&mut self) {
         let names = std::mem::take(&mut self.texts.columns[Field::Name as usize]);
         self.texts = Texts::default();
         self.texts.columns[Field::Name as usize] = names;
 
-        let kept = self.labels.iter().take_while(|label| label.field != Field::Person).count();
+        let kept = self
+            .labels
+            .iter()
+            .take_while(|label| !matches!(label.field, Field::Person | Field::Chapter))
+            .count();
         self.labels.truncate(kept);
         self.labels_by_name.retain(|_, numbers| {
             numbers.retain(|number| *number < kept);

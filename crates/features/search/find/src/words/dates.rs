@@ -1,5 +1,6 @@
 //! Dates as people type them: `2019`, `july`, `July 2024`, `14 july`, `July 14th, 2024`, `2024-07`, `2024-07-14`, `14.7.2024`.
 
+use crdt::note::RoughDate;
 use std::ops::RangeInclusive;
 
 use super::calendar::{self, Days};
@@ -102,6 +103,30 @@ impl Date {
         self.year.is_none_or(|year| year == day / 10_000)
             && self.month.is_none_or(|month| month == day / 100 % 100)
             && self.day.is_none_or(|of_month| of_month == day % 100)
+    }
+}
+
+/// Reads a date that has words in it, such as `about 1965`, `July 1972` or `the 1960s`. Returns `1960s`, `1965`, `1972-07` or `1972-07-14`.
+pub fn date_in_words(text: &str) -> Option<String> {
+    const VAGUE_WORDS: &str = "about|around|circa|ca|c|the|in|um|etwa|hacia|vers|cerca|de";
+
+    // Countries read mere numbers differently.
+    text.contains(char::is_alphabetic).then_some(())?;
+    let folded = super::fold(text);
+    let words: Vec<&str> = folded.split_whitespace().skip_while(|word| is_among(word, VAGUE_WORDS)).collect();
+
+    if let [number, "s" | "er"] = words[..] {
+        return RoughDate::parse(&format!("{number}s")).map(|decade| decade.to_string());
+    }
+    match Date::read(&format!(" {}", words.join(" ")), words.len() == 1)? {
+        Date { year: Some(year), month: Some(month), day: Some(day) } => {
+            let day = calendar::day(year, month, day);
+            (day <= calendar::last_of_month(year, month)).then(|| calendar::text(day))
+        }
+        Date { year: Some(year), month: Some(month), day: None } => {
+            Some(RoughDate::Month(year, month).to_string())
+        }
+        Date { year, .. } => Some(year?.to_string()),
     }
 }
 

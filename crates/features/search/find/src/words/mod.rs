@@ -18,6 +18,7 @@ mod tests;
 mod vocabulary;
 
 pub use catalog::{Catalog, Texts};
+pub use dates::date_in_words;
 pub use field::{Field, Fields};
 pub use fold::fold;
 pub use meaning::{Quality, Rater};

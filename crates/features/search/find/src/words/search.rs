@@ -4,6 +4,7 @@
 //! of a [`Meaning`], or of the name of a place or member. No reading excludes another: "may" finds the photos of that month and
 //! those of aunt May. A word that is left out counts only as a whole or in another form: `-cat` keeps the cathedral.
 
+use crdt::note::RoughDate;
 use std::cmp::Reverse;
 use std::collections::BTreeSet;
 use std::ops::Range;
@@ -386,10 +387,17 @@ impl Catalog {
     fn note_meaning(&self, scores: &mut [Score], meaning: &Meaning, has: &dyn Fn(u32, Quality) -> bool) {
         for (picture, score) in scores.iter_mut().enumerate() {
             let day = (self.times[picture] / TIME_OF_DAY) as u32;
+            let holds = |has_day: &dyn Fn(u32) -> bool| match RoughDate::of_numbers(
+                day,
+                (self.times[picture] % TIME_OF_DAY) as u32,
+            ) {
+                Some(rough) => rough.days().into_iter().all(has_day),
+                None => has_day(day),
+            };
             let is_meant = match meaning {
-                Meaning::Date(date) => date.has(day),
-                Meaning::Period(period) => period.has(day, self.southern[picture]),
-                Meaning::Span(span) => span.has(day),
+                Meaning::Date(date) => holds(&|day| date.has(day)),
+                Meaning::Period(period) => holds(&|day| period.has(day, self.southern[picture])),
+                Meaning::Span(span) => holds(&|day| span.has(day)),
                 Meaning::Quality(quality) => has(picture as u32, *quality),
                 Meaning::Unrated(rater) => !has(picture as u32, Quality::Rated(*rater)),
                 Meaning::Uncaptioned => !has(picture as u32, Quality::Captioned),

@@ -123,3 +123,14 @@ fn one_copy_fails_while_the_others_keep_only_previews() {
     alice.ok(&["add-image", "own.bmp"]);
     assert_eq!(one_copy("100ms"), 6);
 }
+
+#[test]
+fn one_copy_fails_while_the_other_member_is_on_this_computer() {
+    let world = World::on_one_computer();
+    let _peers = world.trip(&["alice", "bob"]);
+    let alice = world.home("alice");
+
+    add_lake(&world, &alice);
+    let sync = alice.run(&["sync", "--one-copy"], "");
+    assert!(sync.code == 7 && sync.err.contains("a home on this computer does not count"), "{sync:?}");
+}

@@ -5,6 +5,7 @@
 mod lookup;
 mod words;
 
+use crdt::note::RoughDate;
 use std::borrow::Cow;
 use std::collections::BTreeMap;
 
@@ -54,6 +55,9 @@ pub struct ImageEntry {
     pub added: String,
     /// When the photo was taken, by the camera's clock or as a member mended it, without a time zone.
     pub taken: Option<String>,
+    /// If only the decade, the year or the month is known: `1960s`, `1965` or `1965-07`. Then `taken` is a time on its first day.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub taken_roughly: Option<String>,
     pub rating: Rating,
     /// For a version: hash of its original, hex.
     pub version_of: Option<String>,
@@ -221,6 +225,7 @@ impl Snapshot {
             restored_by: restorer.map(|user| self.name_of(&user)),
             added: rfc3339(image.at),
             taken: image.taken.clone(),
+            taken_roughly: image.taken.as_deref().and_then(RoughDate::of).map(|date| date.to_string()),
             rating: self.rating(album, &image.hash),
             version_of: version.map(|version| version.source.hex()),
             stack: None,

@@ -51,7 +51,9 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         still_member: false,
     };
     let copied = |moved| {
-        let image = |name: &str| vec![RemovedEntry { name: name.into(), hash: HASH.parse().unwrap() }];
+        let image = |name: &str| {
+            vec![RemovedEntry { name: name.into(), hash: HASH.parse().unwrap(), is_version: false }]
+        };
         Reply::new(CopiedImages {
             seen_by: Vec::new(),
             private_comments_left: None,

@@ -75,7 +75,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         in_album: 2,
         undecided: Vec::new(),
     };
-    let removed = vec![RemovedEntry { name: evil(), hash: OTHER_HASH.parse().unwrap() }];
+    let removed = vec![RemovedEntry { name: evil(), hash: OTHER_HASH.parse().unwrap(), is_version: false }];
     let group = KeptGroup {
         name: "rex.jpg".into(),
         hash: HASH.parse().unwrap(),

@@ -83,6 +83,7 @@ pub(super) fn image(name: &str, hash: &str) -> ImageEntry {
         restored_by: None,
         added: "2026-11-21T08:00:00Z".into(),
         taken: Some("2026-11-20T18:12:44".into()),
+        taken_roughly: None,
         rating: Rating { mean: Some(4.5), count: 2, mine: Some(5) },
         version_of: None,
         stack: None,
@@ -407,7 +408,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 photos: photos(2),
                 album: album(),
                 removed: [evil(), "b.jpg".into()]
-                    .map(|name| RemovedEntry { name, hash: HASH.parse().unwrap() })
+                    .map(|name| RemovedEntry { name, hash: HASH.parse().unwrap(), is_version: false })
                     .into(),
                 left: vec![],
                 command: None,
@@ -557,6 +558,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 path: "/home/alice/sunset.jpg".into(),
                 size: 1_250_000,
                 lacks_turn: false,
+                is_uncorrected: false,
                 first_frame_only: Vec::new(),
                 left: vec![],
             }),

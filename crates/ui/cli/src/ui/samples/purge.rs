@@ -39,7 +39,11 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         user: "alice".into(),
         at: AT.into(),
         expired: true,
-        images: vec![RemovedEntry { name: HOSTILE_TEXT.into(), hash: HASH.parse().unwrap() }],
+        images: vec![RemovedEntry {
+            name: HOSTILE_TEXT.into(),
+            hash: HASH.parse().unwrap(),
+            is_version: false,
+        }],
         seconds_left: delay - 5,
         devices: devices(),
     };

@@ -2,6 +2,7 @@
 
 use albums_commands::images::forget_stars::ForgetStars;
 use crdt::ImageView;
+use crdt::note::RoughDate;
 use crdt::note::is_same_tag;
 use node::photos::details::{Albums, Detail};
 use node::photos::photo::{HEART_STARS, Photo};
@@ -112,17 +113,18 @@ impl PhotoChange {
 
         let is_dry_run: bool = page.get("dry_run")?;
         let chosen = page.if_chosen(PageInput::images)?;
-        let wish = Wish {
-            node,
-            command,
-            reach,
-            list,
-            is_photos,
-            removals: page.get("removals")?,
-            listed: page.get("listed")?,
-            takes_all_comments: page.get("all_comments")?,
-            fields: page.take_fields(),
-        };
+        let (removals, listed) = (page.get("removals")?, page.get("listed")?);
+        let takes_all_comments = page.get("all_comments")?;
+
+        let mut fields = page.take_fields();
+        if command == "set-date" {
+            // Each album gets the same shift, whichever of the photos it has.
+            let dates = chosen.iter().flatten().filter_map(|image| Photo::among(&list, image.hash.0).taken());
+            let earliest = dates.filter(|taken| RoughDate::of(taken).is_none()).min();
+            fields.0.insert("shift_from".to_owned(), json!(earliest));
+        }
+        let wish =
+            Wish { node, command, reach, list, is_photos, removals, listed, takes_all_comments, fields };
 
         let mut change = match chosen {
             Some(chosen) => wish.split(&albums, &chosen)?,

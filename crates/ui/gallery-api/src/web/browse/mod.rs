@@ -13,7 +13,7 @@ use std::collections::HashSet;
 use std::sync::Arc;
 
 use crdt::DatedFile;
-use crdt::note::is_same_tag;
+use crdt::note::{RoughDate, is_same_tag};
 use node::images::pattern::Pattern;
 use node::stacks::{PhotoPeople, Reach};
 use node::timeline::Timeline;
@@ -228,7 +228,10 @@ fn day_number(text: &str) -> Result<u32> {
 
 /// Tells what was taken on this day of an earlier year.
 fn earlier_years(day: u32) -> impl Fn(&DatedFile) -> bool {
-    move |top| top.day % DAYS_OF_YEAR == day % DAYS_OF_YEAR && top.day < day
+    move |top| {
+        let is_exact = || RoughDate::of_numbers(top.day, top.time_of_day).is_none();
+        top.day % DAYS_OF_YEAR == day % DAYS_OF_YEAR && top.day < day && is_exact()
+    }
 }
 
 /// The number of ops that an album has received; for all albums `1a2b3c-12.4d5e6f-7`, with the first digits of each id.
@@ -308,7 +311,7 @@ impl Command for Months {
             let (tops, is_of_this_day) = (view.select(shelf)?, earlier_years(view.today()?));
             let is_remembered = |top: &&DatedFile| is_of_this_day(top) && !view.withholds(shelf, &top.file);
             let chapters = view.album_order(shelf).map(|order| match tops.len() == order.photos().len() {
-                true => order.sections_of(0..tops.len()),
+                true => order.all_sections(),
                 false => order.sections(TimelineView::arranged(&order, &tops).iter().map(|top| top.file)),
             });
             Ok(MonthCounts {

@@ -3,11 +3,10 @@
 //! Effects of `ListFinished`: none.
 
 use super::{OriginalFile, OriginalFiles, Originals};
-pub use albums_commands::images::finished::{
-    AlbumWords, FileRecipient, FileWishes, FinishedFile, Finishing, JpegWish,
-};
+pub use albums_commands::images::finished::{FileRecipient, FileWishes, FinishedFile, Finishing, JpegWish};
 pub use albums_commands::images::name_pattern::NamePattern;
 pub use albums_commands::images::purpose::ExportPurpose;
+pub use albums_commands::images::sent_film::{FilmFacts, SentFilm};
 use albums_commands::images::writing::shown::finished_images;
 use commands_core::common::transfers;
 use commands_core::prelude::*;
@@ -32,7 +31,7 @@ pub struct FinishedList {
     pub finishings: BTreeMap<Hex<BlobHash>, Finishing>,
     /// By the hashes of the others.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
-    pub words: BTreeMap<Hex<BlobHash>, AlbumWords>,
+    pub films: BTreeMap<Hex<BlobHash>, FilmFacts>,
 }
 
 impl Command for ListFinished {
@@ -58,7 +57,7 @@ impl Command for ListFinished {
             Ok::<_, Failure>(finished_images(node, album, &among, &stacks, &pictures, wishes))
         };
 
-        let (mut finishings, mut words) = (BTreeMap::new(), BTreeMap::new());
+        let (mut finishings, mut films) = (BTreeMap::new(), BTreeMap::new());
         for (image, finishing) in call.node.read_snapshot(list).await?? {
             let with_name =
                 |why: Failure| Failure { message: format!("{}: {}", image.shown_name, why.message), ..why };
@@ -73,7 +72,7 @@ impl Command for ListFinished {
                 }
                 finishings.insert(image.hash.into(), finishing);
             } else {
-                words.insert(image.hash.into(), image.album_words);
+                films.insert(image.hash.into(), image.film_facts);
             }
 
             let size = sizes.get(&image.hash).copied().unwrap_or(image.size);
@@ -84,7 +83,7 @@ impl Command for ListFinished {
                 time: image.time,
             });
         }
-        Ok(FinishedList { stored, finishings, words })
+        Ok(FinishedList { stored, finishings, films })
     }
 }
 

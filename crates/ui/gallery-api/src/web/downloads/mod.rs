@@ -4,7 +4,7 @@ mod finished;
 mod originals;
 
 pub use self::finished::{
-    AlbumWords, ExportPurpose, FileRecipient, FileWishes, FinishedFile, FinishedList, Finishing, JpegWish,
-    ListFinished, NamePattern,
+    ExportPurpose, FileRecipient, FileWishes, FilmFacts, FinishedFile, FinishedList, Finishing, JpegWish,
+    ListFinished, NamePattern, SentFilm,
 };
 pub use self::originals::{OriginalFile, OriginalFiles, Originals};

@@ -66,6 +66,7 @@ impl Command for ExportTree {
     const NAME: &str = "export-tree";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_COPIES_OUT: bool = true;
     const IS_AWAITED_AFTER_STOP: bool = true;
 
     type Scope = OfHome;

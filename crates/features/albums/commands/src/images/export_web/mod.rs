@@ -58,6 +58,7 @@ impl Command for ExportWeb {
     const NAME: &str = "export-web";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
+    const ONLY_COPIES_OUT: bool = true;
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
 

@@ -68,7 +68,7 @@ impl Heading {
 struct ListedImage<'a> {
     id: &'a str,
     name: &'a str,
-    taken: Option<&'a str>,
+    taken: Option<String>,
     ratio: f32,
     #[serde(skip_serializing_if = "Option::is_none")]
     caption: Option<&'a str>,
@@ -102,7 +102,7 @@ impl<'a> ListedImage<'a> {
         Some(ListedImage {
             id: &entry.id,
             name: &entry.view.name,
-            taken: image.taken.as_deref(),
+            taken: image.taken.as_deref().map(crdt::note::RoughDate::told),
             ratio: if entry.turn % 180 == 90 { ratio.recip() } else { ratio },
             caption: entry.caption.as_deref(),
             small,

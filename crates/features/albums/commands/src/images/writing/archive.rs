@@ -38,12 +38,12 @@ impl ArchiveWriter {
         if self.names.contains(name) {
             return Ok(WriteOutcome::AlreadyThere);
         }
-        let Some(size) = blobs.size(&image.hash.0) else { return Ok(WriteOutcome::NotDownloaded) };
+        let Some(size) = image.written_size(blobs) else { return Ok(WriteOutcome::NotDownloaded) };
         let options = options_for_photo(image).large_file(size >= zip::ZIP64_BYTES_THR);
         let ArchiveWriter { path, zip, names, .. } = self;
         let zip_failure = |error: zip::result::ZipError| archive_failure(path, &error.into());
         // What is aborted stays in the archive's file unless something is written over it. So a photo is checked before.
-        let checked = match size <= CHECKED_BYTES_MAX && image.changes.is_empty() {
+        let checked = match size <= CHECKED_BYTES_MAX && image.film.is_none() {
             true => blobs.read(&image.hash.0).map(Some),
             false => Ok(None),
         };

@@ -8,6 +8,7 @@
 
 use std::path::Path;
 use std::sync::Arc;
+use std::sync::atomic::{AtomicBool, Ordering};
 
 use decoder::explain::ExplainedError as _;
 use node::custody::Custody;
@@ -90,6 +91,8 @@ pub(crate) struct Delivery {
     withdrawn: Deletion,
     /// The names that are up to date.
     done: Mutex<BTreeSet<String>>,
+    /// Whether the home's disk had no room for a note.
+    lacks_notes: AtomicBool,
 }
 
 #[derive(Default)]
@@ -103,6 +106,7 @@ pub(crate) struct Leftovers {
     pub deleted: Vec<String>,
     pub not_updated: Vec<String>,
     pub not_deleted: Vec<String>,
+    pub is_unnoted: bool,
 }
 
 impl Delivery {
@@ -122,6 +126,7 @@ impl Delivery {
                 replaceable: BTreeSet::new(),
                 withdrawn: Deletion::default(),
                 done: Mutex::default(),
+                lacks_notes: AtomicBool::default(),
             };
             delivery.read_notes(node.predecessors_of(album).into_iter().map(key_of))?;
 
@@ -307,11 +312,18 @@ impl Delivery {
         Ok(replaced)
     }
 
+    /// Photos must come off a full disk too. A file without a note counts as somebody else's, so it is never replaced or deleted.
     fn store(&self, writes: Vec<Write>) -> Result<()> {
-        if !writes.is_empty() {
-            self.db.commit_wait(writes).map_err(|error| error.failure())?;
+        if writes.is_empty() {
+            return Ok(());
         }
-        Ok(())
+        match self.db.commit_wait(writes).map_err(|error| error.failure()) {
+            Err(failure) if failure.code == Code::DiskFull => {
+                self.lacks_notes.store(true, Ordering::Relaxed);
+                Ok(())
+            }
+            stored => stored,
+        }
     }
 
     fn note_outcome(&self, name: &str, outcome: &WriteOutcome) {
@@ -362,6 +374,7 @@ impl Delivery {
                 deleted: deleted.into_iter().collect(),
                 not_updated: self.earlier.keys().filter(is_left).cloned().collect(),
                 not_deleted: not_deleted.iter().cloned().collect(),
+                is_unnoted: self.lacks_notes.load(Ordering::Relaxed),
             })
         })
         .await

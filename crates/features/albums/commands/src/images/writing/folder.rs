@@ -4,6 +4,7 @@
 //! For each group of images it first sorts out those that need no copy: they are not downloaded, or the folder has them
 //! already. Then `Blobs`, this machine's store of image files, copies the others in one call.
 
+use crate::images::sent_film::SentFilm;
 use std::fs::File;
 use std::io::{self, Read as _, Write as _};
 use std::path::Path;
@@ -122,7 +123,7 @@ impl ImageWriter for FolderWriter {
         // The positions of the videos that change on the way, and what came of them.
         let mut changed = Vec::new();
         for (image, path) in images.iter().zip(&paths) {
-            let size = blobs.size(&image.hash.0);
+            let size = image.written_size(blobs);
             let has_content =
                 |path: &Path| has_bytes(blobs, path, size.unwrap_or(image.size), &image.written_hash);
             outcomes.push(if has_content(path) {
@@ -136,10 +137,10 @@ impl ImageWriter for FolderWriter {
                 WriteOutcome::NotDownloaded
             } else {
                 self.create_folder_of(path)?;
-                if !image.changes.is_empty() {
+                if let Some(film) = &image.film {
                     changed.push((
                         outcomes.len(),
-                        copy_changed(blobs, image, &Destination::new(path, self.force)),
+                        write_film(blobs, image.hash, film, &Destination::new(path, self.force)),
                     ));
                 } else {
                     positions.push(outcomes.len());
@@ -160,8 +161,8 @@ impl ImageWriter for FolderWriter {
                 // Two images of one group may have the same bytes, and so one file.
                 Err(BlobError::Exists { .. }) => {
                     let (path, image) = (&paths[position], &images[position]);
-                    match blobs
-                        .size(&image.hash.0)
+                    match image
+                        .written_size(blobs)
                         .is_some_and(|size| has_bytes(blobs, path, size, &image.written_hash))
                     {
                         true => WriteOutcome::AlreadyThere,
@@ -221,11 +222,15 @@ impl ImageWriter for FolderWriter {
 }
 
 /// The file appears whole or not at all.
-fn copy_changed(blobs: &Blobs, image: &ImageToWrite, destination: &Destination) -> Result<(), BlobError> {
+pub(crate) fn write_film(
+    blobs: &Blobs,
+    stored: BlobHash,
+    film: &SentFilm,
+    destination: &Destination,
+) -> Result<(), BlobError> {
     let failed = |error| disk_error(&destination.path, error);
     let output = destination.begin().map_err(failed)?;
-
-    image.read_in_pieces(blobs, &mut |piece| output.as_file().write_all(piece).map_err(failed))?;
+    film.read_in_pieces(blobs, stored, &mut |piece| output.as_file().write_all(piece).map_err(failed))?;
     output.finish().map_err(failed)
 }
 

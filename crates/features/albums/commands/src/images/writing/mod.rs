@@ -12,9 +12,9 @@ mod followed;
 pub mod shown;
 mod sidecars;
 
+use crdt::note::RoughDate;
 use std::collections::VecDeque;
 
-use codec::FilmChanges;
 use node::stacks::Stacks;
 use node::storage::blobs::{discard_if_damaged, reporting_bytes};
 use store::{BlobError, Blobs};
@@ -22,8 +22,8 @@ use store::{BlobError, Blobs};
 pub(crate) use self::archive::ArchiveWriter;
 pub use self::archive::archive_time;
 pub(crate) use self::delivery::{Delivery, DeliveryWriter, Leftovers, Order};
-pub(crate) use self::folder::FolderWriter;
 pub(super) use self::folder::io_failure;
+pub(crate) use self::folder::{FolderWriter, write_film};
 pub use self::folder::{create_folder, file_time};
 pub use self::followed::{Cleared, Standing};
 pub(crate) use self::followed::{FollowedFolder, Leftover, lost_originals, recover_originals};
@@ -31,8 +31,8 @@ use self::sidecars::{Sidecar, owners_of_stems, words_of};
 use crate::images::export::{ExportLayout, ExportReport};
 use crate::images::file_names::{FileName, file_names};
 use crate::images::files::write_failure;
-use crate::images::finished::AlbumWords;
 use crate::images::purpose::ExportPurpose;
+use crate::images::sent_film::{FilmFacts, SentFilm};
 use commands_core::common::holders::holders_hint;
 use commands_core::common::transfers;
 use commands_core::prelude::*;
@@ -69,10 +69,9 @@ pub struct ImageToWrite {
     added: (UserId, u64),
     /// That member's name, if it gets a sidecar.
     author: String,
-    /// A video that loses its place keeps no other words than these.
-    pub album_words: AlbumWords,
-    /// What its purpose changes in the stored file.
-    changes: FilmChanges,
+    pub film_facts: FilmFacts,
+    /// Present for a video that differs from its stored file.
+    film: Option<SentFilm>,
     /// The hash after these changes, by which a writer knows the file of an earlier export.
     written_hash: BlobHash,
 }
@@ -95,8 +94,8 @@ impl ImageToWrite {
             words: None,
             added: (view.added_by, image.at),
             author: String::new(),
-            album_words: AlbumWords::default(),
-            changes: FilmChanges::default(),
+            film_facts: FilmFacts::default(),
+            film: None,
             written_hash: image.hash,
         }
     }
@@ -104,14 +103,14 @@ impl ImageToWrite {
     /// Lets the purpose decide on its bytes. Returns the outcome if it cannot be written now. Blocks.
     fn fit_to(&mut self, purpose: ExportPurpose, blobs: &Blobs) -> Result<Option<WriteOutcome>> {
         // The writer may find that the destination has such a file already, even if it is not here.
-        if purpose.keeps_place() {
+        if !self.film_facts.needs_work(purpose) {
             return Ok(None);
         }
         let Some(stored) = blobs.path(&self.hash.0).filter(|_| blobs.has(&self.hash.0)) else {
             return Ok(Some(WriteOutcome::NotDownloaded));
         };
-        self.changes = match purpose.changes_to(&stored, &self.album_words) {
-            Ok(changes) => changes,
+        self.film = match SentFilm::find(&stored, purpose, &self.film_facts) {
+            Ok(film) => film,
             Err(refusal) => return Ok(Some(WriteOutcome::Refused(refusal))),
         };
 
@@ -130,13 +129,15 @@ impl ImageToWrite {
         blobs: &Blobs,
         on_piece: &mut dyn FnMut(&[u8]) -> Result<(), BlobError>,
     ) -> Result<(), BlobError> {
-        let mut start = 0;
-        blobs.read_in_pieces(&self.hash.0, &mut |stored| {
-            let mut piece = stored.to_vec();
-            self.changes.apply_to(start, &mut piece);
-            start += piece.len() as u64;
-            on_piece(&piece)
-        })
+        match &self.film {
+            Some(film) => film.read_in_pieces(blobs, self.hash, on_piece),
+            None => blobs.read_in_pieces(&self.hash.0, on_piece),
+        }
+    }
+
+    /// The size of the file that is written. `None` if the stored one is not here.
+    fn written_size(&self, blobs: &Blobs) -> Option<u64> {
+        self.film.as_ref().map(SentFilm::size).or_else(|| blobs.size(&self.hash.0))
     }
 
     /// The file of the entry whose name it has. For an edit that is shown, that is its photo's.
@@ -153,7 +154,7 @@ impl ImageToWrite {
             // A film may state another date than its photo, or none.
             let photo = self.photo.and_then(|photo| album.images_of_blob(&photo).into_iter().next());
             let taken = photo.and_then(|photo| photo.image.taken).or(view.image.taken.clone());
-            let month = taken.as_deref().and_then(|taken| taken.get(..7));
+            let month = taken.map(|taken| String::from_iter(RoughDate::told(&taken).chars().take(7)));
             let folder = month.map_or_else(|| "undated".to_owned(), |month| month.replace('-', "/"));
             for name in [&mut self.file.name, &mut self.file.former_name] {
                 *name = format!("{folder}/{name}");
@@ -275,7 +276,8 @@ pub(super) async fn write_and_fetch<W: ImageWriter>(
 ) -> Result<(ExportReport, Option<String>)> {
     let mut writer = blocking(open_writer).await?;
     let total = images.len() as u64 + report.written + report.already;
-    report.turned += images.iter().filter(|image| image.is_turned).count() as u64;
+    report.turned +=
+        images.iter().filter(|image| image.is_turned && !image.film_facts.is_turned()).count() as u64;
     let write = |mut writer: W, mut report: ExportReport, images| {
         let (blobs, progress_sender) = (node.blobs.clone(), progress_sender.clone());
         // Writing blocks, so it runs on another thread. Writer and report move there, and come back.

@@ -1,5 +1,6 @@
 //! Lists pictures as finished files (`images/finished.rs`). The picture that a photo shows gets the photo's name and time.
 
+use crate::images::sent_film::FilmFacts;
 use crdt::ImageView;
 use node::account::called::NamesToShow;
 use node::photos::photo::Photo;
@@ -7,7 +8,7 @@ use node::stacks::Stacks;
 
 use super::{ImageToWrite, ImageWriter, WriteOutcome};
 use crate::images::file_names::file_names;
-use crate::images::finished::{AlbumWords, FileWishes, Finishing};
+use crate::images::finished::{FileWishes, Finishing};
 use crate::images::purpose::ExportPurpose;
 use commands_core::outsiders::cuts::Edits;
 use commands_core::outsiders::hidden_parts::HiddenParts;
@@ -77,7 +78,12 @@ pub fn finished_images(
             // It is written as the entry `named`, with the bytes of the picture.
             let mut view = named.clone();
             (view.image.hash, view.image.size) = (picture.image.hash, picture.image.size);
-            listed.push((names.len(), view, AlbumWords::of(among, &photo.image, &named.image), finishing));
+            listed.push((
+                names.len(),
+                view,
+                FilmFacts::of(album, among, &picture.image, &photo.image, &named.image),
+                finishing,
+            ));
         }
         names.push((name, named.image.hash));
     };
@@ -98,8 +104,8 @@ pub fn finished_images(
 
     let files = file_names(&names, &|_| None);
     let mut images = Vec::new();
-    for (position, view, album_words, finishing) in listed {
-        let image = ImageToWrite { album_words, ..ImageToWrite::new(album, view, files[position].clone()) };
+    for (position, view, film_facts, finishing) in listed {
+        let image = ImageToWrite { film_facts, ..ImageToWrite::new(album, view, files[position].clone()) };
         images.push((image, finishing));
     }
     images

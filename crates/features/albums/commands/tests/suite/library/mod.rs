@@ -6,11 +6,13 @@ mod names;
 mod own_folders;
 mod places;
 mod regions;
+mod rough_dates;
 mod saved_files;
 mod side_files;
 mod takeout;
 mod tree;
 mod tree_keeping;
+mod ways_out;
 
 use std::collections::BTreeMap;
 use std::io::Write as _;
@@ -162,7 +164,7 @@ fn sidecars_fill_gaps_in_one_command_and_never_replace_what_members_wrote() {
     let first = look();
     assert_eq!(first["a.bmp"], json!(["first", ["2019", "Rome", "lib", "sea"], 3, null, null]));
     assert_eq!(first["B.BMP"], json!(["second", ["2019", "Rome", "lib", "sea"], 5, null, null]));
-    assert_eq!(first["raw.nef"], json!([null, ["lib"], null, "1965-01-01T00:00:00", 180]));
+    assert_eq!(first["raw.nef"], json!([null, ["lib"], null, "1965-01-01T04:44:42", 180]));
 
     home.ok(&["undo"]);
     home.ok(&["add-image", "lib/raw.nef", "--as", "again.nef"]);

@@ -24,6 +24,7 @@ fn undo_takes_back_a_copy_to_a_shared_album_and_only_its_author_finds_it_in_the_
     for line in ["trash", "trash --all-albums", "get-images"] {
         assert!(!says(&bob, line).contains("DSC_1"), "{line}");
     }
+    assert!(says(&alice, "storage").contains("  trash") && !says(&bob, "storage").contains("  trash"));
 }
 
 #[test]
@@ -64,7 +65,15 @@ fn every_count_is_of_photos_and_the_trash_counts_no_replaced_edit() {
         assert!(says(&alice, line).contains("3 photos"), "{line}");
     }
 
-    says(&alice, "remove-image DSC_1.JPG");
+    says(&alice, "filter DSC_1.JPG look:golden --show");
+    for line in [
+        "create-album other",
+        "enter-album trip",
+        "copy-image DSC_1.JPG --to other",
+        "remove-image DSC_1.JPG",
+    ] {
+        assert!(!says(&alice, line).contains("golden"), "{line}");
+    }
 
     assert_eq!(json(&alice, "trash --all-albums")["removed"], 1);
 }

@@ -45,10 +45,15 @@ const exportedTimeline = (() => {
     // A camera's time has no zone, so it is read and written in the same one.
     const format = new Intl.DateTimeFormat(undefined, { ...parts, timeZone: "UTC" });
     return (taken) => {
+      // Only a decade, a year or a month is known.
+      if (taken && taken.length < 7) return taken;
+      if (taken?.length === 7) return monthText(`${taken}-01T00:00:00`);
+
       const time = Date.parse(`${taken}Z`);
       return Number.isNaN(time) ? t("No date") : format.format(time);
     };
   }
+  /** @type {(taken: string | null) => string} */
   const monthText = dateWriter({ month: "long", year: "numeric" });
   const dayText = dateWriter({ weekday: "short", day: "numeric", month: "short" });
   const timeText = dateWriter({ dateStyle: "long", timeStyle: "short" });
@@ -110,7 +115,7 @@ const exportedTimeline = (() => {
       const cells = [];
       for (let index = first, left = 0; index < end; index++) {
         if (index > first) left += gapBefore(index);
-        const startsDay = chapters.size === 0 && Boolean(images[index].taken) && differs(index, 10);
+        const startsDay = chapters.size === 0 && Boolean(images[index].taken?.includes("T")) && differs(index, 10);
         cells.push({ image: images[index], left, width: ratioOf(index) * pictureHeight, startsDay });
         left += ratioOf(index) * pictureHeight;
       }
