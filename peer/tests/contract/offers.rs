@@ -232,7 +232,7 @@ fn undo_at_the_prompt_takes_back_its_last_change_in_any_album() {
         ("/say --album older oops", "oops"),
         ("/undo", "removed \"oops\" from the chat of older"),
         ("/undo", "undid in trip: rated"),
-        ("/undo", "/undo --album old goes one step further back"),
+        ("/undo", "/undo goes one step further back"),
         // What was taken back in the offered way is not taken back twice.
         ("/rateImage new.bmp 2", "rated new.bmp"),
         ("/caption --album old a.bmp hello", "/undo --album old takes it back"),

@@ -35,7 +35,7 @@ fn an_ending_may_be_left_out_except_to_delete() {
         alice.ok(&words(line));
     }
     assert!(alice.ok(&words("why sunset")).contains("moon and sea"));
-    let captioned = alice.json(&["caption", "sunset", "été", "Our trip"]);
+    let captioned = alice.json(&["caption", "sunset", "été", "Our trip", "--yes"]);
     assert_eq!(captioned["changed"].as_array().unwrap().len(), 2, "{captioned}");
     assert_eq!(alice.json(&words("rate sunset 5"))["name"], "sunset.bmp");
     assert_eq!(alice.json(&words("rate sunset.sepia 5"))["name"], "sunset.sepia.webp");

@@ -46,7 +46,7 @@ fn a_dry_run_lists_what_the_import_then_adds_and_stores_nothing() {
         (plan["already"].as_array().unwrap().len(), &plan["removed"][0]["name"]),
         (2, &json!("b.bmp"))
     );
-    assert!(home.ok(&dry_run).starts_with("would add 2 photos to trip"));
+    assert!(home.ok(&dry_run).starts_with("would add 2 files to trip"));
     refused(&home, &["add-image", "word", "hash", "12", "--dry-run"], "not_found");
     refused(&home, &["add-image", "card", "--exclude", "["], "usage");
     assert_eq!(state(), before);

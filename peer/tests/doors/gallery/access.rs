@@ -126,6 +126,9 @@ visitor rename-album {"name":"tour"}
 visitor describe-album
 visitor set-cover
 visitor set-top*
+away    chapters
+visitor chapter {"title":"Sea"}
+visitor arrange* {"first":true}
 away    storage
 away    holders
 away    health

@@ -25,8 +25,8 @@ type Corrected<T> = (usize, T);
 #[derive(Clone, Copy, Default)]
 struct Entry {
     turn: Corrected<u64>,
-    /// The year in which it was taken, after 2000.
-    year: Corrected<u64>,
+    /// The minute in which it was taken, after noon.
+    minute: Corrected<u64>,
     town: Corrected<Option<&'static str>>,
     stars: Option<u64>,
     /// The step in which it went to the trash.
@@ -56,7 +56,7 @@ impl Model {
         let entries = self.holders(list, photo).into_iter().filter_map(|album| self.0[photo][album]);
         entries.reduce(|one, other| Entry {
             turn: one.turn.max(other.turn),
-            year: one.year.max(other.year),
+            minute: one.minute.max(other.minute),
             town: one.town.max(other.town),
             stars: one.stars.max(other.stars),
             removed: None,
@@ -141,7 +141,7 @@ impl Library {
                 let expected = shown.map(|it| {
                     json!([
                         it.turn.1,
-                        format!("{}-07-14T12:00:00", 2000 + it.year.1),
+                        format!("2000-07-14T12:{:02}:00", it.minute.1),
                         it.stars.map(|stars| stars as f64)
                     ])
                 });
@@ -187,7 +187,7 @@ impl Library {
         let mut fields = match kind {
             "rate" => json!({"stars": number}),
             "turn" => json!({"quarters": number}),
-            "set-date" => json!({"shift": format!("{number}y")}),
+            "set-date" => json!({"shift": format!("{number}m")}),
             "set-place" => json!({"to": town}),
             "remove" => json!({"stacks": true}),
             "copy-image" => {
@@ -215,31 +215,25 @@ impl Library {
             let albums = match (kind, in_sight) {
                 ("restore", _) => model.left_last(photo),
                 (_, None) => Vec::new(),
-                ("turn" | "set-date", _) => model.holders(None, photo),
                 _ => model.holders(list, photo),
             };
             gone_count += usize::from(albums.is_empty());
 
             let seen = in_sight.unwrap_or_default();
-            let towns: BTreeSet<_> = model
-                .holders(None, photo)
-                .into_iter()
-                .map(|album| model.entry(photo, album).town.1)
-                .collect();
             for album in albums {
+                // An album is passed over if it has the place, and Photos shows that one.
+                let towns =
+                    [Some(album), None].map(|list| model.shown(list, photo).and_then(|entry| entry.town.1));
                 match kind {
                     "rate" => model.entry(photo, album).stars = Some(number),
                     "turn" => model.entry(photo, album).turn = (step, (seen.turn.1 + 90 * number) % 360),
-                    "set-date" => model.entry(photo, album).year = (step, seen.year.1 + number),
-                    "set-place" if towns == BTreeSet::from([Some(town)]) => continue,
+                    "set-date" => model.entry(photo, album).minute = (step, seen.minute.1 + number),
+                    "set-place" if towns == [Some(town); 2] => continue,
                     "set-place" => model.entry(photo, album).town = (step, Some(town)),
                     "remove" => model.entry(photo, album).removed = Some(step),
                     "restore" => model.entry(photo, album).removed = None,
                     _ if model.0[photo][to].is_some() => continue,
-                    _ => {
-                        model.0[photo][to] =
-                            model.shown(None, photo).map(|newest| Entry { stars: seen.stars, ..newest })
-                    }
+                    _ => model.0[photo][to] = Some(seen),
                 }
                 changed.push((photo, album));
             }
@@ -513,7 +507,7 @@ fn the_shell_changes_a_photo_in_all_its_albums_and_one_undo_takes_that_back() {
     for (line, key, value) in [
         ("rate-image 1.bmp 2.bmp 3.bmp 4", "/image/rating/mine", json!(4)),
         ("turn *.bmp right", "/image/turn", json!(90)),
-        ("set-date --name *.bmp --to 1974", "/image/taken", json!("1974-01-01T00:00:00")),
+        ("set-date --name *.bmp --to 1974", "/image/taken_roughly", json!("1974")),
         ("set-place *.bmp --to Rome", "/place/town", json!("Rome")),
     ] {
         let before = in_both(key);

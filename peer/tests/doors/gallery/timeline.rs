@@ -135,7 +135,7 @@ fn what_others_added_since_a_mark_is_new_and_the_albums_tell_who_is_here() {
 }
 
 #[test]
-fn all_photos_are_one_timeline_in_which_a_caption_needs_an_album() {
+fn all_photos_are_one_timeline_in_which_a_caption_reaches_each_album() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
     let (alice, bob) = (world.home("alice"), world.home("bob"));
@@ -166,8 +166,8 @@ fn all_photos_are_one_timeline_in_which_a_caption_needs_an_album() {
     let third = these(&alice, &["3.bmp"]);
     assert_eq!(get(&format!("position/{}", hash_of(&third[0])))["offset"], 0);
     let caption = json!({"command": "caption", "fields": {"words": ["sea"]}, "images": third}).to_string();
-    let refusal = browser.post("albums/all/api/command", JSON, caption.as_bytes());
-    assert!(refusal.text().contains("not_found"), "{}", refusal.text());
+    let captioned = browser.post("albums/all/api/command", JSON, caption.as_bytes()).json();
+    assert_eq!(captioned["albums"].as_array().unwrap().len(), 2, "{captioned}");
 
     alice.ok(&["enter-album", "trip"]);
     bob.ok(&["add-image", "4.bmp"]);

@@ -29,7 +29,7 @@ fn one_trash_has_all_albums_and_tells_moves_and_edits_from_deletions() {
     alice.ok(&["copy-image", "2.bmp", "--to", "best", "--album", "trip"]);
     alice.ok(&["remove-image", "2.bmp", "--album", "best"]);
     alice.ok(&["filter", "3.bmp", "invert", "--album", "trip"]);
-    alice.ok(&["undo", "--album", "trip"]);
+    alice.ok(&["remove-image", "3.invert*", "--album", "trip"]);
 
     let all = trash(json!({}));
     assert_eq!(column(&all["albums"], "name"), json!(["best", "trip"]));
