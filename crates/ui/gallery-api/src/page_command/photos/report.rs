@@ -163,7 +163,11 @@ impl ChangedPhotos {
             self.commands.push(command);
             self.undo_in = self.in_album(album).map(|listed| listed.name.clone());
         }
-        self.replies.push(reply);
+
+        // The stars that a photo has left behind in an album are counted above, and a page needs no more of that reply.
+        if reply.get::<RatedImages>().is_none() {
+            self.replies.push(reply);
+        }
     }
 
     /// Takes in that an album has refused the command, or the rest of it.
