@@ -237,6 +237,27 @@ fn photos_come_off_a_full_disk() {
 }
 
 #[test]
+fn a_damaged_file_stays_in_a_home_that_is_read_through_a_copy() {
+    with_small_disk(|world| {
+        let bob = bob_with_photos(world);
+        let mut bytes = std::fs::read(world.path("photos/0.bmp")).unwrap();
+        let stored = testkit::set_ups::stored_file(world, "bob", &bytes);
+        *bytes.last_mut().unwrap() ^= 1;
+        std::fs::remove_file(&stored).unwrap();
+        std::fs::write(&stored, &bytes).unwrap();
+
+        fill(world, 0);
+        bob.names();
+        std::fs::rename(world.path("bob/filler"), world.path("bob/first-filler")).unwrap();
+        fill(world, 0);
+
+        let run = bob.run(&["export", "exact"], "");
+        assert!(run.code != 0 && world.path("exact/1.bmp").exists(), "{run:?}");
+        assert!(std::fs::read(&stored).unwrap() == bytes);
+    });
+}
+
+#[test]
 fn photos_come_off_a_read_only_disk() {
     with_small_disk(|world| {
         let bob = bob_with_photos(world);

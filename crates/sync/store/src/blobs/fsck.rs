@@ -115,6 +115,11 @@ impl Blobs {
     fn move_aside(&self, hash: &Hash) -> Result<(), BlobError> {
         // Its chunk list may be in memory, for peers that fetch the blob.
         self.lists.forget(hash);
+
+        // The file belongs to the real home, and the copy's folders are deleted when the command ends.
+        if self.paths.home.is_copy_for_reading() {
+            return Ok(());
+        }
         let (from, to) = (self.paths.blob(hash), self.paths.bad(hash));
         let renamed = platform::disk::rename(&from, &to).and_then(|()| sync_dir(&self.paths.folder(hash)));
         let bytes_needed = 0;

@@ -25,7 +25,7 @@ const SYNC_THREADS: usize = 4;
 /// The paths of a home's blobs, by their hashes.
 #[derive(Clone)]
 pub(super) struct BlobPaths {
-    home: Home,
+    pub home: Home,
     /// Bytes of the disk that blobs leave free (`room.rs`).
     pub reserve_bytes: u64,
     /// For the folders that were listed: when each had last changed, and the bytes of its blobs.
