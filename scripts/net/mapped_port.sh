@@ -3,7 +3,7 @@
 #
 #   scripts/net/mapped_port.sh [pcp|nat-pmp|upnp] [long]
 #
-# The router hears only that protocol; the default is upnp. At the end Bob's router maps in its place. With `long` hers also restarts,
+# The router hears only that protocol; the default is upnp. At the end the guests' router maps in its place. With `long` hers also restarts,
 # lies about its address, falls silent, and serves two homes of a household.
 set -euo pipefail
 cd "$(dirname "$0")/../.."
@@ -168,3 +168,17 @@ for name in alice bob; do
 done
 has_mappings 0 || fail "a mapping is left"
 held "they were linked through his router, which has no mapping left"
+
+say "Carol lives behind Bob's kind of router, and joins Alice, whose router cannot be punched"
+router_ends
+lives carol south 192.168.3.20
+COMPUTER=carol
+router_starts
+stays alice
+code="$(works alice invite trip | text code)"
+on carol join "$code" --user carol --password-file "$WORLD/password" >"$WORLD/joined.json" 2>"$WORLD/join.log" ||
+  fail "$(cat "$WORLD/joined.json")"
+[ "$(pictures_of carol)" = 1 ] || fail "she does not see the picture"
+has_mappings 0 || fail "a mapping is left"
+ends alice
+held "she has joined through the port of her own router, and has given it back"

@@ -63,7 +63,7 @@ stays alice
 stays bob
 until_true "they are linked" meets alice bob
 works alice invite trip | grep -q '"internet":true' || fail "her code does not work across the internet"
-doctor_says alice "others with IPv6 can connect directly"
+doctor_says alice "the internet answers over IPv6 only"
 grep -q '"healthy":true' "$WORLD/doctor.json" || fail "$(cat "$WORLD/doctor.json")"
 for name in alice bob; do
   ends "$name"

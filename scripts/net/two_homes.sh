@@ -50,7 +50,7 @@ held "they were linked again and all ten pictures his after $(($(millis) - begun
 on bob peers | grep -q '"way":"direct"' || fail "$(on bob peers)"
 for name in alice bob; do
   works "$name" doctor >"$WORLD/doctor.json"
-  grep -q 'others can connect directly to this computer' "$WORLD/doctor.json" || fail "$(cat "$WORLD/doctor.json")"
+  grep -qE 'a member has connected directly|keeps its ports for UDP' "$WORLD/doctor.json" || fail "$(cat "$WORLD/doctor.json")"
 done
 held "both know that it is a direct way, and the doctor finds nothing"
 

@@ -6,24 +6,26 @@
 //!    looking.
 //! 2. [`join_host`] stores the guest's addresses there too, and *knocks*: it tries to connect until both home routers let a
 //!    connection through ([`net::punch`]). The four messages of `exchange.rs` run on that connection. Then it becomes an
-//!    ordinary connection between members, a *link*.
+//!    ordinary connection between members, a *link*. If knocking does not help, it asks its router for a port, to which the host
+//!    then connects.
 
+use std::mem::DropGuard;
 use std::net::SocketAddr;
 use std::time::Duration;
+use tokio::sync::mpsc;
 
 use central::proto::MailboxKind;
 use crdt::keys::{Certificate, user_id};
 use dht::Dht;
+use net::Linker;
 use net::punch::Punch;
-use net::{GUEST_FIRST_BYTE, Linker};
-use tokio::io::AsyncWriteExt as _;
 use tokio::net::TcpStream;
 use tokio::time::{Instant, sleep, sleep_until, timeout, timeout_at};
 use tokio_util::sync::CancellationToken;
 
 use super::MessageError;
 use super::exchange::{AlbumOffer, CodeTarget, Joiner, OpenedOffer, Refusal};
-use super::hosting::{EXCHANGE_WAIT, INTERNET_NUMBERS, read_message, write_message};
+use super::hosting::{EXCHANGE_WAIT, INTERNET_NUMBERS, read_message, write_message, write_opening};
 use super::nearby::{self, CodeHost};
 use crate::common::blocking;
 use crate::discovery::internet::meeting_points::{CodeMeetingPoints, CodeTag, Whereabouts};
@@ -40,6 +42,9 @@ const QUERY_PAUSE: Duration = Duration::from_secs(1);
 /// How long to knock from one port. After about 3 s the inviter has read our addresses, and through most routers the
 /// two are connected 3 s later.
 const KNOCK_DURATION: Duration = Duration::from_secs(8);
+
+/// How long to wait for the router to map a port. One that is silent takes about three seconds.
+const ROUTER_WAIT: Duration = Duration::from_secs(4);
 
 /// The inviter's side of a code, as found in the DHT.
 #[derive(Clone)]
@@ -162,16 +167,25 @@ pub async fn join_host(
     let Some((internet, linker)) = net else { return Err(JoinError::NoConnection) };
     let Some(dht) = internet.dht(handle).await else { return Err(JoinError::NoConnection) };
     let InviterHost { points, mut whereabouts } = host;
+
+    let (call_sender, mut calls) = mpsc::channel(1);
+    internet.awaited_hosts().insert(points.tag, call_sender);
+    let _awaiting = DropGuard::new((internet.clone(), points.tag), |(internet, tag)| {
+        internet.awaited_hosts().remove(&tag);
+    });
+    let mut port_need = None;
+
     while Instant::now() < until {
         // Each attempt uses another port, as routers remember a failed one for a while.
         let Ok(mut punch) = Punch::open() else { break };
-        store_own_addresses(dht, &points, punch.port()).await;
+        store_own_addresses(dht, &points, punch.port(), internet.open_address(handle).await).await;
         tracing::debug!(port = punch.port(), "knocking at the inviter");
         punch.knock(&whereabouts.addresses);
         let attempt_end = until.min(Instant::now() + KNOCK_DURATION);
         loop {
             let (tcp, address) = tokio::select! {
                 connection = punch.next() => connection,
+                Some(call) = calls.recv() => (call.tcp, call.address),
                 () = sleep_until(attempt_end) => break,
             };
             // If the other side does not go on, it may be another machine: local addresses are not unique.
@@ -180,6 +194,14 @@ pub async fn join_host(
                 None => tracing::debug!(%address, "nobody there knows the code"),
             }
         }
+
+        // The router is asked only now, since most joins need no port.
+        if port_need.is_none() {
+            port_need = Some(internet.open_port().need());
+            internet.open_port().ask_again();
+            internet.open_port().wait_for_answer(until.min(Instant::now() + ROUTER_WAIT)).await;
+        }
+
         let newest = points.host.read(dht).await;
         if let Some(newer) = newest.filter(|newest| newest.written_ms > whereabouts.written_ms) {
             whereabouts = newer;
@@ -188,9 +210,9 @@ pub async fn join_host(
     Err(JoinError::NoConnection)
 }
 
-async fn store_own_addresses(dht: &Dht, points: &CodeMeetingPoints, port: u16) {
+async fn store_own_addresses(dht: &Dht, points: &CodeMeetingPoints, port: u16, open: Option<SocketAddr>) {
     let (addresses, relays) = (addresses_for_others(dht, port), Vec::new());
-    points.guest.write(dht, &Whereabouts { written_ms: clock_ms(), addresses, relays, open: None }).await;
+    points.guest.write(dht, &Whereabouts { written_ms: clock_ms(), addresses, relays, open }).await;
 }
 
 /// Joins the album over a connection. `tag` tells the host which of its codes is meant. Returns `None` if the other side does
@@ -223,7 +245,7 @@ async fn exchange_messages(
     tag: CodeTag,
     mut tcp: TcpStream,
 ) -> Option<Result<JoinedAlbum, JoinError>> {
-    tcp.write_all(&[&[GUEST_FIRST_BYTE], &tag[..]].concat()).await.ok()?;
+    write_opening(&mut tcp, tag).await?;
     write_message(&mut tcp, &joiner.first_message()).await?;
     let second_message = timeout(ANSWER_WAIT, read_message(&mut tcp)).await.ok()??;
     let opened_offer = match joiner.read_offer(MailboxKind::Album, &second_message) {

@@ -24,7 +24,7 @@ use crdt::id::InviteId;
 use dht::{Dht, PublicAddress, SigningKey};
 use net::Net;
 use parking_lot::{Mutex, MutexGuard};
-use tokio::sync::{OnceCell, Semaphore, SemaphorePermit};
+use tokio::sync::{OnceCell, Semaphore, SemaphorePermit, mpsc};
 use tokio::time::{Instant, sleep};
 
 use crate::health::diagnose::{InternetCheck, Routes};
@@ -62,6 +62,8 @@ struct Inner {
     dht: OnceCell<Dht>,
     /// The codes of this home for which guests may connect.
     hosted_codes: Mutex<BTreeMap<CodeTag, InviteId>>,
+    /// The codes that are being typed here. Their hosts may connect to the open port, and such a connection goes to the sender.
+    awaited_hosts: Mutex<BTreeMap<CodeTag, mpsc::Sender<net::Guest>>>,
     /// Limits how many devices are searched for at the same time.
     search_permits: Semaphore,
     open_port: OpenPort,
@@ -73,6 +75,7 @@ impl Internet {
             first_nodes,
             dht: OnceCell::new(),
             hosted_codes: Mutex::default(),
+            awaited_hosts: Mutex::default(),
             search_permits: Semaphore::new(device_search::SEARCHES_MAX),
             open_port: OpenPort::default(),
         }))
@@ -157,6 +160,10 @@ impl Internet {
 
     pub fn hosted_codes(&self) -> MutexGuard<'_, BTreeMap<CodeTag, InviteId>> {
         self.0.hosted_codes.lock()
+    }
+
+    pub(crate) fn awaited_hosts(&self) -> MutexGuard<'_, BTreeMap<CodeTag, mpsc::Sender<net::Guest>>> {
+        self.0.awaited_hosts.lock()
     }
 }
 

@@ -35,7 +35,7 @@ pub(super) fn check_routes(routes: &Routes, report: &mut Diagnosis) {
     }
     let Some(PublicAddress { ip, keeps_ports }) = routes.ipv4 else {
         let what =
-            "others with IPv6 can connect directly to this computer; IPv4 does not reach the internet here";
+            "the internet answers over IPv6 only; whether others get through to this computer is not tested";
         return report.pass("internet", what.to_owned());
     };
 
@@ -50,13 +50,18 @@ pub(super) fn check_routes(routes: &Routes, report: &mut Diagnosis) {
     }
 
     let forwarded_port = routes.settings.forwarded_port.filter(|_| routes.listen_port.is_some());
-    if keeps_ports || useful_grant.is_some() {
-        report.pass(
-            "internet",
-            format!("others can connect directly to this computer across the internet, at {ip}"),
-        );
-    } else if routes.was_called_over_ipv4 {
+
+    // Only a member who has come in proves that TCP gets through. The DHT speaks UDP, and a router may grant a port in vain.
+    if routes.was_called_over_ipv4 {
         report.pass("internet", format!("a member has connected directly to this computer, at {ip}"));
+    } else if let Some(Grant { outer_port, .. }) = useful_grant {
+        let what = format!("others are told to connect to {ip}:{outer_port}; nobody is connected there now");
+        report.pass("internet", what);
+    } else if keeps_ports {
+        let what = format!(
+            "the router at {ip} keeps its ports for UDP, so others will probably get through; TCP is not tested"
+        );
+        report.pass("internet", what);
     } else if let Some(port) = forwarded_port {
         let what = format!(
             "others are told to connect to {ip}:{port}, as forwarded_port says; nobody is connected there now"
@@ -81,7 +86,7 @@ fn explain_second_router(evidence: &str, ip: Ipv4Addr, report: &mut Diagnosis) {
     report.find("internet", "second-router", Some(&ip.to_string())).explain(
         "a second router is in the way, and gives each connection another port",
         format!("your router {evidence}, but the internet sees this computer at {ip}"),
-        "let the other person invite you, or use a central server with --relay that both can reach: calotype --central HOST:PORT",
+        "it works if the other person's router opens a port; otherwise use a central server with --relay that both can reach: calotype --central HOST:PORT",
     );
 }
 

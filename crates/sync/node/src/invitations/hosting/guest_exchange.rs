@@ -81,6 +81,14 @@ async fn answer_one(handle: &Handle, mut tcp: TcpStream, address: SocketAddr) ->
     if first_byte != net::GUEST_FIRST_BYTE {
         return None;
     }
+
+    // The roles are swapped: this node is the guest, and the host has come to its open port.
+    let joining = handle.with(move |node| node.internet.awaited_hosts().get(&tag).cloned()).await.ok()?;
+    if let Some(joining) = joining {
+        let _ = joining.try_send(Guest { tcp, address });
+        return None;
+    }
+
     if tag == calls::CALL_TAG {
         calls::answer(handle, tcp).await;
         return None;
@@ -195,6 +203,11 @@ async fn grant(
 ) -> Result<(), JoinRefusal> {
     let user = claim.cert.map(|cert| cert.user()).ok_or(("usage", "no certificate".to_owned()))?;
     answer::grant_durably(handle, invite, inviter, user, claim.name).await
+}
+
+/// Writes what a connection about a code begins with.
+pub(crate) async fn write_opening(tcp: &mut TcpStream, tag: CodeTag) -> Option<()> {
+    tcp.write_all(&[&[net::GUEST_FIRST_BYTE], &tag[..]].concat()).await.ok()
 }
 
 /// Reads one message: its length, then its bytes.

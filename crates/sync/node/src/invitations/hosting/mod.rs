@@ -25,7 +25,7 @@ use crate::discovery::internet::meeting_points::{CodeMeetingPoints, LastStored, 
 use crate::discovery::internet::{Internet, addresses_for_others, with_open_address};
 use crate::run::{Handle, Node, clock_ms};
 
-pub(crate) use guest_exchange::{EXCHANGE_WAIT, read_message, write_message};
+pub(crate) use guest_exchange::{EXCHANGE_WAIT, read_message, write_message, write_opening};
 pub use guest_exchange::{MESSAGE_BYTES_MAX, answer_guests};
 
 /// Numbers of codes that work across the internet. They are long enough that two people seldom get the same one, and
@@ -169,6 +169,7 @@ async fn wait_for_guests(
     // may be behind.
     let mut newest_read_ms = 0;
     let mut knock_until = began;
+    let mut guests_open_port = None;
     if dht.public_address().is_none() {
         // Only the DHT's answers tell our outer address. This search also finds the nodes that will store it.
         points.host.read(dht).await;
@@ -185,17 +186,24 @@ async fn wait_for_guests(
         let whereabouts = points.guest.read(dht).await;
         if let Some(guest) = whereabouts.filter(|guest| guest.written_ms > newest_read_ms) {
             newest_read_ms = guest.written_ms;
-            punch.knock(&guest.addresses);
+            guests_open_port = guest.open;
+            punch.knock(&with_open_address(guest.open, guest.addresses));
             knock_until = Instant::now() + KNOCK_DURATION;
         }
         let is_early = began.elapsed() < EARLY_CHECKS_FOR;
         let next_check = Instant::now() + if is_early { EARLY_CHECK_INTERVAL } else { LATE_CHECK_INTERVAL };
         // Until the next check, take the connections that come about.
         loop {
-            tokio::select! {
-                (tcp, address) = punch.next() => linker.answer_peer(tcp, address),
-                () = sleep_until(next_check) => break,
+            let (mut tcp, address) = tokio::select! {
+                            connection = punch.next() => connection,
+            () = sleep_until(next_check) => break,
+            };
+
+            // The guest's listener waits for the first word. The tag tells it who has come, and then the guest speaks as usual.
+            if Some(address) == guests_open_port && write_opening(&mut tcp, points.tag).await.is_none() {
+                continue;
             }
+            linker.answer_peer(tcp, address);
         }
         if Instant::now() >= knock_until {
             // An empty list stops the knocking.

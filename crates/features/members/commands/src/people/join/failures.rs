@@ -45,7 +45,10 @@ pub(super) fn no_connection() -> Failure {
     Failure::new(
         Code::Unreachable,
         "the computer of the person who invited you was found, but the two routers let no connection through",
-        "the code stays good: try it from another network, for example a phone's hotspot; \0/doctor tells more",
+        format!(
+            "the code stays good: try another network, such as a phone's hotspot, or allow UPnP in either router (\0/doctor tells more). \
+             A link through a vault needs no connection: ask them to type {ELSEWHERE}\0/invite --link"
+        ),
     )
 }
 

@@ -362,7 +362,11 @@ async fn join_directly(
             (nearby::join_host(node, &joiner, code.number, address).await, host_went_away(address))
         }
         CodeHost::Internet(host) => {
-            report_waiting(progress_sender, "connecting through both routers");
+            let seconds = deadline.saturating_duration_since(Instant::now()).as_secs_f32();
+            let doing = format!(
+                "found the inviter; waiting up to {seconds:.0} s for either router to let you through"
+            );
+            report_waiting(progress_sender, &doing);
             (visiting::join_host(node, &joiner, *host, deadline).await, no_connection())
         }
     };
