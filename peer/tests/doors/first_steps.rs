@@ -18,9 +18,16 @@ fn a_login_offers_an_account_in_an_empty_home_and_another_home_in_a_taken_one() 
     }
 
     let mut alice = Person::start(&home.command(&[]), 120, 60);
+    alice.until("the prompt", |screen| screen.has("calotype >"));
+    alice.types("/login alice\r");
+    alice.until("the question", |screen| screen.has("[y/N]"));
+    alice.types("\r");
+    alice.above("/approveDevice");
+    assert!(alice.screen.has("/recover") && !alice.screen.has("Password of"));
+
     let dialogue = [
         ("calotype >", "/login alice"),
-        ("Make the account alice? [Y/n]", ""),
+        ("Make a new account alice? [y/N]", "y"),
         ("Password of alice:", PASSWORD),
         ("The same again:", PASSWORD),
         ("alice >", "/login bob"),

@@ -28,7 +28,7 @@ fn a_taken_name_is_explained_before_any_password() {
 
     bob.types("/login bob\r");
     bob.until("the question", |screen| screen.has("Password of bob"));
-    assert!(bob.screen.has("but not in this home") && !bob.screen.has("Make the account"));
+    assert!(bob.screen.has("but not in this home") && !bob.screen.has("Make a new account"));
 }
 
 #[test]

@@ -94,12 +94,15 @@ pub(crate) fn complete_typed_task(
         }
         // Any other failure is left to the command itself.
         _ if is_login => {
-            let text =
-                format!("There is no account in {} yet. Say no if you have one elsewhere.", home.display());
-            let question = format!("Make the account {}? [Y/n] ", cli::ui::clean(&name));
-            if offer(&text, &question).ok_or(NoPassword::Cancelled)? {
-                *command = PasswordCommand::Register(name);
+            let name = cli::ui::clean(&name).to_string();
+            let text = format!(
+                "There is no account in {} yet. Say yes only if you are new to calotype.",
+                home.display()
+            );
+            if !ask_yes(&text, &format!("Make a new account {name}? [y/N] ")).ok_or(NoPassword::Cancelled)? {
+                return Err(Login::account_is_elsewhere(&name).into());
             }
+            *command = PasswordCommand::Register(name);
         }
         _ => {}
     }
@@ -248,7 +251,12 @@ fn ask_after(text: &str, question: &str) -> Option<String> {
 
 /// Shows a text on the terminal, and asks a question that is answered with yes. Anything else is a no.
 pub(crate) fn is_confirmed(text: &str, question: &str) -> bool {
-    ask_after(text, question).is_some_and(|answer| ["yes", "y"].contains(&&*answer))
+    ask_yes(text, question) == Some(true)
+}
+
+/// As [`is_confirmed`]. `None` after Ctrl-C or Ctrl-D.
+fn ask_yes(text: &str, question: &str) -> Option<bool> {
+    ask_after(text, question).map(|answer| ["yes", "y"].contains(&&*answer))
 }
 
 /// As [`is_confirmed`], for something harmless: Enter alone is a yes. `None` after Ctrl-C or Ctrl-D.

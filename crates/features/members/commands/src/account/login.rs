@@ -7,6 +7,7 @@
 //! Effects of `login`: adds a place, adds a right.
 
 use ::central::{Client, ClientError};
+use messages::ELSEWHERE;
 use node::account::{Account, escrow};
 use node::sign_in;
 
@@ -18,8 +19,7 @@ use commands_core::prelude::*;
 /// Log in to your account
 ///
 /// Works on a computer that already has the account. On a new computer, use /link with a code from your old computer, or
-/// /recover with your 24 recovery words. If the home (the data directory) has no account yet, the command offers to create
-/// one.
+/// /recover with your 24 recovery words. If you are new, /register makes an account.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype login alice
@@ -54,15 +54,37 @@ impl Typed for Login {
     }
 }
 
-/// Adds to the hint of a login that failed in a home without an account. Most who get there have never registered.
+impl Login {
+    /// The failure for somebody who has the account, but not on this computer.
+    pub fn account_is_elsewhere(user: &str) -> Failure {
+        Failure::new(
+            Code::Auth,
+            format!("there is no account {user} on this computer yet"),
+            ways_to_account(user),
+        )
+    }
+}
+
+fn ways_to_account(user: &str) -> String {
+    format!(
+        "type {ELSEWHERE}\0/approveDevice on a computer that has the account, then \0/link CODE here; if that is lost, \0/recover {} with the 24 recovery words",
+        as_argument(user)
+    )
+}
+
+/// Adds to the hint of a login that failed in a home without an account. The central server may be this computer's own, which knows
+/// nothing of an account elsewhere.
 fn offer_to_register(user: &str, failure: Failure) -> Failure {
     if failure.code != Code::Auth || failure.retry_after_ms.is_some() {
         return failure;
     }
 
     let name = as_argument(user);
-    let hint =
-        format!("this home has no account yet, and \0/register {name} makes one. Otherwise {}", failure.hint);
+    let ways = ways_to_account(user);
+    let hint = format!(
+        "this home has no account yet: {ways}. If you are new, \0/register {name} makes one. Otherwise {}",
+        failure.hint
+    );
     Failure { hint, ..failure }
 }
 
@@ -201,9 +223,7 @@ async fn explain_missing_account(
         }
         None => (
             format!("there is no account {user} on this computer yet"),
-            format!(
-                "if it was in {home}, mount that disk. Otherwise add it: type \0/approveDevice on a computer that has the account, then \0/link CODE here; or \0/recover {user} with the 24 recovery words"
-            ),
+            format!("if it was in {home}, mount that disk. Otherwise {}", ways_to_account(user)),
         ),
     };
     let client = match central::wait_for_client(node, CENTRAL_WAIT).await {
