@@ -19,20 +19,21 @@ use crate::proto::{
 
 impl Client {
     /// Opens a mailbox for `ttl_ms` milliseconds, and returns its number. The answer is `Code::Denied` if this user is neither
-    /// owner nor curator in the album's list, and `Code::Busy` if there are too many mailboxes.
+    /// owner nor curator in the album's list, and `Code::Busy` if there are too many mailboxes. It gets another number than `number`
+    /// if that one is taken.
     pub async fn mailbox_open(
         &self,
+        number: Option<u32>,
         kind: MailboxKind,
         album: Option<AlbumId>,
         boxes: Vec<SealedBox>,
         ttl_ms: u64,
     ) -> Result<u32, ClientError> {
-        let ask = Ask::MailboxOpen { kind, album, boxes, ttl_ms, uses: 1, number: None };
+        let ask = Ask::MailboxOpen { kind, album, boxes, ttl_ms, uses: 1, number };
         Ok(self.0.send_request::<MailboxOpenOk>(ask).await?.number)
     }
 
-    /// Like [`Client::mailbox_open`], for a code that invites `uses` people to an album. The mailbox gets another number than
-    /// `number` if that one is taken.
+    /// Like [`Client::mailbox_open`], for a code that invites `uses` people to an album.
     pub async fn mailbox_open_for_at(
         &self,
         number: Option<u32>,

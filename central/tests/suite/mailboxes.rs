@@ -49,9 +49,9 @@ async fn a_code_is_answered_by_a_device_that_is_online() {
         registered_client(&server, &carol)
     );
     let album = album(&a, &alice, &carol).await;
-    let denied = b.mailbox_open(MailboxKind::Album, Some(album), boxes(&[&bob]), DAY).await;
+    let denied = b.mailbox_open(None, MailboxKind::Album, Some(album), boxes(&[&bob]), DAY).await;
     assert_eq!(error_code(denied), Code::Denied);
-    let open = a.mailbox_open(MailboxKind::Album, Some(album), boxes(&[&alice, &carol]), DAY);
+    let open = a.mailbox_open(None, MailboxKind::Album, Some(album), boxes(&[&alice, &carol]), DAY);
     let number = open.await.unwrap();
     assert_eq!(number, 1);
     drop((a, c));
@@ -103,7 +103,7 @@ async fn a_restart_forgets_no_mailbox() {
     let album = album(&a, &alice, &carol).await;
     let open = async |client: &Client| {
         let boxes = boxes(&[&alice]);
-        let opened = client.mailbox_open(MailboxKind::Album, Some(album), boxes, DAY);
+        let opened = client.mailbox_open(None, MailboxKind::Album, Some(album), boxes, DAY);
         opened.await.unwrap()
     };
     let (taken, burnt) = (open(&a).await, open(&a).await);

@@ -28,7 +28,30 @@ pub struct MemberView {
     pub role: Role,
 }
 
+impl MemberView {
+    /// Whether the user is a present member by this copy. See [`Album::lists`].
+    pub fn is_listed(&self) -> bool {
+        self.role > Role::None
+    }
+}
+
 impl Album {
+    /// Whether the user is a present member by this copy. A computer may have heard of a removal that its copy lacks. So this is
+    /// for names, counts and warnings, where one too many does no harm. Whatever gives access asks `engine::Members`.
+    pub fn lists(&self, user: &UserId) -> bool {
+        self.may(user, Role::Viewer)
+    }
+
+    /// The users whom this copy [lists](Album::lists).
+    pub fn listed_users(&self) -> BTreeSet<UserId> {
+        self.roles().into_keys().collect()
+    }
+
+    /// Whether this copy says that a user has quit or was removed.
+    pub fn is_former_member(&self, user: &UserId) -> bool {
+        !self.lists(user) && self.members().any(|member| member.user == *user)
+    }
+
     /// The owner, then every user whom a member fact in force names. Former members have the role none.
     pub fn members(&self) -> impl Iterator<Item = MemberView> + '_ {
         let owner = self.rights.owner;

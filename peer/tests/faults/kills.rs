@@ -59,5 +59,6 @@ fn killed_at_any_moment_nothing_acknowledged_is_lost() {
     }
     world.sync(&["alice", "bob"]);
     assert!(alice.names().len() >= acknowledged);
+    world.home("bob").ok(&["fsck"]);
     println!("{kills} kills, {acknowledged} acknowledged, 0 lost");
 }

@@ -5,6 +5,8 @@
 //!
 //! Every run plays the same histories. `PROPTEST_CASES=5000` plays more, and `PROPTEST_RNG_SEED=7` plays others.
 
+#![allow(clippy::disallowed_methods, reason = "the checks compare copies, and so ask them for roles")]
+
 mod group;
 mod history;
 mod properties;

@@ -41,7 +41,6 @@ pub fn require_role_even_if_deleted(node: &Snapshot, album: &Album, needed_role:
     let not_logged_in = || edit_failure(EditError::NoUser);
     // The engine has a user only during a login. `node.user()` is the user of the account, also after a logout.
     let me = node.engine.me().ok_or_else(not_logged_in)?.author.user();
-    let own_role = album.role_of(&me);
     refuse_if_archive(node, album)?;
     if let Some(failure) = removal_in_album(node, album) {
         return Err(failure);
@@ -50,7 +49,7 @@ pub fn require_role_even_if_deleted(node: &Snapshot, album: &Album, needed_role:
         let why = "you are not let in yet: that happens automatically when a curator has been online";
         return Err(Failure::new(Code::Denied, why, "\0/sync looks for it"));
     }
-    if let Some(failure) = refusal_of_removed(node, album).filter(|_| own_role > Role::None) {
+    if let Some(failure) = refusal_of_removed(node, album).filter(|_| album.lists(&me)) {
         return Err(failure);
     }
 
@@ -123,7 +122,7 @@ fn refuse_if_archive(node: &Snapshot, album: &Album) -> Result<()> {
 /// role, or that depends on one, asks this.
 pub fn known_role(node: &Snapshot, album: &Album, user: UserId) -> Role {
     let is_said_to_be_out = Some(user) == node.user() && node.uninvited(album).is_some();
-    if is_said_to_be_out { Role::None } else { node.engine.role_with_news(album, &user) }
+    if is_said_to_be_out { Role::None } else { node.engine.members(album).expected_role(&user) }
 }
 
 /// The [`known_role`] of this computer's user.
@@ -134,7 +133,7 @@ pub fn shown_role(node: &Snapshot, album: &Album) -> Role {
 /// The failure that tells the user who removed them from an album; `None` if the album's history does not say
 /// that somebody did.
 pub fn removal_in_album(node: &Snapshot, album: &Album) -> Option<Failure> {
-    let me = node.user().filter(|me| album.role_of(me) == Role::None)?;
+    let me = node.user().filter(|me| !album.lists(me))?;
     match album.lowered(&me) {
         Some((remover, Role::None, _removed_at)) => Some(removal_failure(album, &node.name_of(&remover))),
         _ => None,
@@ -200,7 +199,8 @@ pub fn require_role_for_change(
 /// Whether the user, who has to be a contributor at least, may bring a removed image back. The album would take the edit
 /// from any contributor, as it cannot tell it from adding a file; so each command that brings images back asks here.
 pub fn may_restore(node: &Snapshot, album: &Album, image: &GoneView) -> bool {
-    let is_allowed = |me| me == image.added_by || me == image.removed_by || album.may(&me, Role::Curator);
+    let is_allowed =
+        |me| me == image.added_by || me == image.removed_by || node.my_role(album) >= Role::Curator;
     node.user().is_some_and(is_allowed)
 }
 
@@ -208,8 +208,9 @@ pub fn may_restore(node: &Snapshot, album: &Album, image: &GoneView) -> bool {
 pub fn whom_to_ask(node: &Snapshot, album: &Album, users: &[UserId]) -> String {
     /// How many members are named.
     const NAMED_MAX: usize = 5;
-    let concerned = users.iter().copied().filter(|user| album.may(user, Role::Contributor));
-    let curators = album.members().filter(|member| member.role >= Role::Curator).map(|member| member.user);
+    let members = node.engine.members(album);
+    let concerned = users.iter().copied().filter(|user| members.may(user, Role::Contributor));
+    let curators = album.members().map(|member| member.user).filter(|user| members.may(user, Role::Curator));
     let mut named = BTreeSet::new();
     let able_users = concerned.chain(curators).filter(|user| named.insert(*user)).take(NAMED_MAX);
     let names: Vec<String> = able_users.map(|user| node.name_of(&user)).collect();

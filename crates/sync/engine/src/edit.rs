@@ -101,9 +101,12 @@ impl Engine {
     pub fn write(&mut self, now: u64, album: AlbumId, draft: &Draft) -> Result<Written, EditError> {
         let news = self.member_news.get(&album).cloned().unwrap_or_default();
         let owner = self.album(&album).and_then(Album::owner);
+        let changes_members = draft.facts.iter().any(Fact::is_member);
+        let earlier = if changes_members { self.removals_heard_before(album) } else { Vec::new() };
 
         self.write_ops(now, album, |album, author| {
-            let overruled = |user: &_| news.verdict.ops_to_overrule(user, owner == Some(author.user()));
+            let is_owner = owner == Some(author.user());
+            let overruled = |user: &_| news.verdict.ops_to_overrule(user, is_owner, &earlier);
             album.author_overruling(author, draft, &overruled)
         })
     }

@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 use std::sync::Arc;
 
-use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 
 use crate::{Engine, Shelf};
@@ -119,10 +118,10 @@ impl Engine {
 
             // The newest album comes first, and the first one that names a user decides.
             let later_albums: Vec<_> = self.albums_after(id).iter().filter_map(|id| self.album(id)).collect();
-            for user in archive.roles().into_keys() {
+            for user in archive.listed_users() {
                 let newest = later_albums.iter().find(|album| album.was_named(&user));
                 let is_out = newest.is_some_and(|album| {
-                    album.role_of(&user) == Role::None || self.pauses(&album.id()).any(|(it, _)| it == user)
+                    !album.lists(&user) || self.pauses(&album.id()).any(|(it, _)| it == user)
                 });
 
                 if is_out {

@@ -80,7 +80,10 @@ pub use keep::{Copies, Freeing, Intake, KnownHolder, Permit, Policy, ProofRule, 
 pub use keep::{OWNERS_QUIT_LINE, Original, OtherUse, QUIT_LINE, Quitting, Unproven};
 pub use keep::{confirm_quits, quit_lines, quits_to_confirm};
 use links::Links;
-pub use member_news::{MemberOpIds, NewsRecord, NewsToStore, Pause, PauseCause, RemovalEffect};
+pub use member_news::{
+    MayNotAdmit, MemberOpIds, Members, NewsRecord, NewsToStore, OwnComputers, Pause, PauseCause,
+    RemovalEffect, SecondSuccessor, role_needed_to_give,
+};
 pub use messages::{Fate, Message};
 use neighbours::Neighbours;
 pub use neighbours::{Activity, LinkPlan};

@@ -6,7 +6,6 @@
 //! member, and stop when either ends.
 
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 
@@ -33,7 +32,7 @@ pub(crate) fn membership(album: &Album, user: &UserId, device: &PublicKey) -> Me
         Membership::Member
     } else if album.device_revoked(user, device) {
         Membership::Former
-    } else if album.role_of(user) >= Role::Viewer {
+    } else if album.lists(user) {
         Membership::Member
     } else if album.members().any(|member| member.user == *user) {
         Membership::Former

@@ -6,7 +6,6 @@
 
 use std::collections::BTreeMap;
 
-use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash, PublicKey, UserId};
 
 use crate::Engine;
@@ -25,7 +24,7 @@ impl Engine {
                 // If this user is paused, the links stay open, so that this device can tell the other members.
                 let is_paused =
                     Some(member.user) != me && self.exclusions.members.contains(&(*id, member.user));
-                let reads = member.role >= Role::Viewer && !is_paused;
+                let reads = member.is_listed() && !is_paused;
                 let users = if reads { &mut access.readers } else { &mut access.former };
                 users.entry(*id).or_default().insert(member.user);
             }

@@ -170,6 +170,7 @@ impl Mallory {
                 }
             }
         }
+        #[expect(clippy::disallowed_methods, reason = "she has only a copy, and no node")]
         match self.album.role_of(&self.author.user()) {
             Role::None => Err(failure("the album does not name her yet")),
             _ => Ok(()),

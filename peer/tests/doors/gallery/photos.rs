@@ -425,6 +425,7 @@ fn amid_random_changes_undos_and_crashes_all_lists_agree_with_a_model() {
         library.model = before;
         library.check(&browser, &format!("seed {seed}, undo after the crash in step {step}"));
     }
+    alice.ok(&["fsck"]);
 }
 
 #[test]

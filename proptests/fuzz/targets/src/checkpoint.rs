@@ -1,6 +1,8 @@
 //! Fuzz target: checkpoints. The program writes them itself, but a disk can damage them. Even with a right checksum, wrong
 //! content must be found or do no harm.
 
+#![allow(clippy::disallowed_methods, reason = "it compares copies, and so asks them for roles")]
+
 use crdt::id::AlbumId;
 use crdt::{Album, Trust};
 

@@ -1,5 +1,7 @@
 //! Fuzz target: ops. They are decoded and received by an album that has a history.
 
+#![allow(clippy::disallowed_methods, reason = "it compares copies, and so asks them for roles")]
+
 use std::sync::Arc;
 
 use crdt::limits::OP_BYTES_MAX;

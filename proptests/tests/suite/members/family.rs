@@ -125,7 +125,7 @@ impl Family {
                 Way::Links => {}
                 Way::Vault => self.world.visit_vault(at, self.album, &mut self.vaults),
             },
-            Step::HandOver { .. } | Step::Continue { .. } | Step::Quit(_) => {
+            Step::HandOver { .. } | Step::Continue { .. } | Step::Quit(_) | Step::Admit { .. } => {
                 unreachable!("`heirs` plays hand-overs")
             }
             Step::Photo(at) => drop(self.add_photo(at, self.album)),

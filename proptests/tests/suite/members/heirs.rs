@@ -8,11 +8,11 @@ use crdt::fact::{Fact, QUIT_LINE, Role};
 use crdt::id::{AlbumId, HeaderHash, Incarnation, UserId};
 use crdt::member_ops::RoleChange;
 use crdt::succession::{self, Following, Statement};
-use engine::{Config, Engine, Shelf, Strategy};
+use engine::{Config, Engine, OwnComputers, Shelf, Strategy};
 use proptests::world::member_news::{Central, Telling, Vaults};
 use proptests::world::{PeerIndex, World, people};
 
-use super::checks::Checked;
+use super::checks::{Checked, require};
 use super::family::type_change;
 use super::history::{BOB, EVE, LAPTOP, Step, Way};
 
@@ -56,6 +56,10 @@ pub(crate) struct Line {
     pub proofs_heard: Vec<BTreeSet<AlbumId>>,
     /// The users who have quit. Their computers go on syncing, as until the quit is heard, but do nothing else.
     pub quitters: BTreeSet<UserId>,
+    /// A promise that a computer has broken unasked.
+    pub broken: Option<String>,
+    /// The successors that the central lists.
+    listed: BTreeSet<AlbumId>,
     /// For each computer: what the node stores about hidden albums.
     shelves: Vec<BTreeMap<AlbumId, Shelf>>,
     way: Way,
@@ -101,6 +105,8 @@ impl Line {
         Line {
             albums: vec![Founded { id, owner, at: LAPTOP, knew: BTreeSet::new(), inherited, without: None }],
             quitters: BTreeSet::new(),
+            broken: None,
+            listed: BTreeSet::new(),
             typed: Vec::new(),
             meeting: Vec::new(),
             proofs_heard: vec![BTreeSet::new(); world.peers.len()],
@@ -154,7 +160,8 @@ impl Line {
                 self.shelves[at].clone().into_iter().for_each(|(id, shelf)| self.shelve(at, id, Some(shelf)));
             }
             Step::HandOver { at, heir } => self.hand_over(at, heir),
-            Step::Continue { at, without } => self.continue_album(at, without)?,
+            Step::Continue { at, without, is_alone } => self.continue_album(at, without, is_alone)?,
+            Step::Admit { at, guest, inviter } => self.admit(at, guest, inviter)?,
             Step::Quit(at) => self.quit(at),
             _ => unreachable!("`family` plays {step}"),
         }
@@ -190,14 +197,21 @@ impl Line {
             return true;
         }
 
-        let steps = following.steps_in(album, &engine.proved_successors(id), self.world.clock(at));
+        let steps = engine.succession_steps(&following, album, self.world.clock(at));
         let removals = engine.removals_to_repeat(album);
         let has_work = !steps.is_empty() || !removals.is_empty();
 
         for step in steps {
             match step {
                 succession::Step::Fetch { from, album } => self.fetch(at, from, album),
-                succession::Step::Write { album, statement } => self.state(at, album, &statement),
+                succession::Step::Write { album, statement } => {
+                    if self.albums.get(place + 1).is_some_and(|next| next.id == album)
+                        && let Err(fault) = self.check_following(at, place)
+                    {
+                        self.broken = Some(fault);
+                    }
+                    self.state(at, album, &statement);
+                }
             }
         }
         for user in removals {
@@ -207,6 +221,19 @@ impl Line {
             self.note(Typed { op, place, by: self.user(at), user, role: Role::None, is_quit: false, knew });
         }
         has_work || self.confirm_quits(at, place)
+    }
+
+    fn admit(&mut self, at: PeerIndex, guest: PeerIndex, inviter: PeerIndex) -> Checked {
+        let Some(place) = self.in_use(at) else { return Ok(()) };
+        let members = self.world.engine(at).members(self.world.album(at, self.albums[place].id));
+        let signer = self.world.peers[inviter].who.certificate();
+
+        let is_admitted = members.check_invitation(&signer, &self.user(at), Role::Contributor).is_ok();
+        self.check_admission(at, place, inviter, is_admitted)?;
+        if is_admitted {
+            self.change(at, guest, Role::Contributor);
+        }
+        Ok(())
     }
 
     fn quit(&mut self, at: PeerIndex) {
@@ -306,17 +333,49 @@ impl Line {
         self.state(at, id, &statement);
     }
 
-    fn continue_album(&mut self, at: PeerIndex, without: Option<PeerIndex>) -> Checked {
-        let (owner, time, knew) = (self.user(at), self.world.clock(at), self.heard_by(at));
-        let Some(old) = self.last_album(at).filter(|it| it.heir() == Some(owner)).map(Album::id) else {
-            return Ok(());
+    /// What the node would tell the engine about the user's other computers.
+    fn own_computers(&self, at: PeerIndex, has_central: bool) -> OwnComputers {
+        let own = (LAPTOP..=EVE).filter(|other| self.user(*other) == self.user(at));
+        let mut others = OwnComputers {
+            known: own.map(|it| self.world.peers[it].key()).collect(),
+            ..OwnComputers::default()
         };
-        if self.world.engine(at).is_excluded_from(old) {
+
+        if has_central {
+            let is_lacking =
+                |place: &usize| self.albums[*place].owner == self.user(at) && self.copy(at, *place).is_none();
+            let lacking = (0..self.albums.len()).filter(is_lacking).map(|place| self.albums[place].id);
+            others.namesakes = lacking.filter(|id| self.listed.contains(id)).collect();
+            others.at_central.clone_from(&others.known);
+        }
+        others
+    }
+
+    fn continue_album(&mut self, at: PeerIndex, without: Option<PeerIndex>, is_alone: bool) -> Checked {
+        let (owner, time, knew) = (self.user(at), self.world.clock(at), self.heard_by(at));
+        let Some(used) = self.in_use(at) else { return Ok(()) };
+        let (engine, old) = (self.world.engine(at), self.albums[used].id);
+        if self.world.album(at, old).heir() != Some(owner) || engine.is_excluded_from(old) {
             return Ok(());
         }
 
+        // `slow/heirs` plays rival heirs. The command goes on with a successor of the user's that is here.
+        let next = self.albums.get(used + 1);
+        if next.is_some_and(|next| next.owner != owner || self.copy(at, used + 1).is_some()) {
+            return Ok(());
+        }
+
+        let has_central = self.way == Way::Central && !is_alone;
+        let others = self.own_computers(at, has_central);
+        if engine.check_only_successor(self.world.album(at, old), None, &others).is_err() {
+            let has_reason = next.is_some() || (others.known.len() > 1 && !has_central);
+            return require(has_reason, || "ONE: an heir is refused without a reason".to_owned());
+        }
+        require(next.is_none(), || "ONE: an heir begins a second successor".to_owned())?;
+
         let (id, _) = self.world.with_engine(at, |engine, _| engine.create_successor(old, time)).unwrap();
         self.fetch(at, old, id);
+        self.listed.extend(has_central.then_some(id));
 
         // The command takes only the name of another member, or of somebody whose invitation is detached.
         let (old_copy, successor) = (self.world.album(at, old), self.world.album(at, id));

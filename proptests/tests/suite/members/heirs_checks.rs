@@ -2,6 +2,8 @@
 //!
 //! * OUT: a computer that has heard of a removal sends that person nothing, in the album and in its successors.
 //!   Somebody whom the heir leaves out gets nothing of the successor, nor from a computer that is about to follow it.
+//!   It does not follow an heir of whose removal it has heard, and admits no guest for a curator of whose demotion it has heard.
+//! * ONE: an heir begins one successor, on however many computers.
 //! * STAYS: a member from before a hand-over is one of the successor, or the heir is told their name.
 //! * MEET: a computer that has the proof of a hand-over follows with any member of the successor.
 //! * IN and HEALED: only a removal by somebody whom the heir still trusts pauses, and the owner's answer ends that. A quit
@@ -10,7 +12,7 @@
 use std::collections::BTreeSet;
 
 use crdt::fact::Role;
-use crdt::id::UserId;
+use crdt::id::{HeaderHash, UserId};
 use engine::PauseCause;
 use engine::limits::ROUND_MS;
 use proptests::world::PeerIndex;
@@ -63,7 +65,55 @@ impl Line {
         !is_undone && !is_outranked && !has_lost_say && !is_heir_out
     }
 
+    /// A computer is about to leave the album at `place` for the next one.
+    pub(crate) fn check_following(&self, at: PeerIndex, place: usize) -> Checked {
+        let (heard, heir) = (self.heard_by(at), self.albums[place + 1].owner);
+        let removes_heir = |number: &usize| {
+            let removal = &self.typed[*number];
+            removal.user == heir && removal.place == place && self.surely_holds(*number, place, &heard)
+        };
+        require(heir == self.user(at) || !heard.iter().any(removes_heir), || {
+            format!("OUT: {} follows a removed heir", COMPUTERS[at])
+        })
+    }
+
+    pub(crate) fn check_admission(
+        &self,
+        at: PeerIndex,
+        place: usize,
+        inviter: PeerIndex,
+        is_admitted: bool,
+    ) -> Checked {
+        let (heard, album) = (self.heard_by(at), &self.albums[place]);
+        let users = [self.user(at), self.user(inviter)];
+
+        let is_demoted = |number: &usize| {
+            let change = &self.typed[*number];
+            let undoes = |it: &&Typed| it.role == Role::Curator && it.knew.contains(number);
+
+            // A contributor's role is only ever given, and that lowers nobody.
+            users.contains(&change.user)
+                && (change.place, change.by) == (place, album.owner)
+                && change.role <= Role::Viewer
+                && !self.about(&heard, change.user).iter().any(undoes)
+        };
+        let is_untouched = |user: &UserId| {
+            let role = self.copy(at, place).map(|copy| copy.role_of(user));
+            role >= Some(Role::Curator) && self.about(&heard, *user).is_empty()
+        };
+
+        match is_admitted {
+            true => {
+                require(!heard.iter().any(is_demoted), || format!("OUT: {} admits a guest", COMPUTERS[at]))
+            }
+            false => {
+                require(!users.iter().all(is_untouched), || format!("IN: {} refuses a guest", COMPUTERS[at]))
+            }
+        }
+    }
+
     pub(crate) fn check_all_computers(&self) -> Checked {
+        self.broken.clone().map_or(Ok(()), Err)?;
         for from in LAPTOP..=EVE {
             let heard = self.heard_by(from);
 
@@ -127,8 +177,48 @@ impl Line {
             require(self.about(heard, user).iter().any(is_cause) && has_say, || {
                 format!("IN: {} pauses somebody in album {place} without a reason", COMPUTERS[at])
             })?;
+            self.check_readmission(place, at, heard, user, pause.op)?;
         }
         Ok(())
+    }
+
+    /// A computer pauses a user in the album at `place` for the removal `op` from an earlier one.
+    fn check_readmission(
+        &self,
+        place: usize,
+        at: PeerIndex,
+        heard: &BTreeSet<usize>,
+        user: UserId,
+        op: HeaderHash,
+    ) -> Checked {
+        let is_cause = |number: &&usize| (self.typed[**number].op, self.typed[**number].user) == (op, user);
+        let Some(number) = heard.iter().find(is_cause) else { return Ok(()) };
+        let (removal, album, changes) = (&self.typed[*number], &self.albums[place], self.about(heard, user));
+
+        // Alice is left out of both checks, since her two computers know different things.
+        let alice = self.user(LAPTOP);
+        let is_heirs_grant = |it: &&Typed| {
+            (it.place, it.by) == (place, album.owner)
+                && it.role > Role::Viewer
+                && self.copy(at, place).is_some_and(|copy| copy.knows(&it.op))
+        };
+        let is_answered = removal.place + 1 == place
+            && removal.by == self.albums[removal.place].owner
+            && album.owner != alice
+            && album.knew.contains(number)
+            && !album.inherited.contains_key(&user)
+            && changes.iter().any(is_heirs_grant);
+        require(!is_answered, || {
+            format!("IN: {} pauses somebody whom the heir has let in again", COMPUTERS[at])
+        })?;
+
+        let is_taken_back = matches!(changes[..], [_, grant] if grant.role > Role::Viewer && (grant.place, grant.by) == (removal.place, removal.by))
+            && removal.place + 1 == place
+            && removal.by != alice
+            && self.about(heard, removal.by).is_empty();
+        require(!is_taken_back || self.world.engine(at).is_awaited(&album.id, &user), || {
+            format!("IN: {} takes somebody for removed who was let in again", COMPUTERS[at])
+        })
     }
 
     /// The users whom the reply of `continue-album`, or `status` afterwards, names to the heir of the album at `place`.

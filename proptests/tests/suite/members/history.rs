@@ -64,6 +64,14 @@ pub(crate) enum Step {
     Continue {
         at: PeerIndex,
         without: Option<PeerIndex>,
+        /// Whether the central is down.
+        is_alone: bool,
+    },
+    /// A guest types a code that `inviter` has made at the beginning, and reaches this computer.
+    Admit {
+        at: PeerIndex,
+        guest: PeerIndex,
+        inviter: PeerIndex,
     },
     /// `quit-album`, unless the user is the owner.
     Quit(PeerIndex),
@@ -118,9 +126,12 @@ impl fmt::Display for Step {
             Step::BackupCentral => write!(f, "central backup"),
             Step::RestoreCentral => write!(f, "central restore"),
             Step::HandOver { at, heir } => write!(f, "{} names {}", name(at), name(heir)),
-            Step::Continue { at, without: None } => write!(f, "{} continues", name(at)),
-            Step::Continue { at, without: Some(user) } => {
-                write!(f, "{} continues without {}", name(at), name(user))
+            Step::Continue { at, without, is_alone } => {
+                let without = without.map(|user| format!(" without {}", name(&user))).unwrap_or_default();
+                write!(f, "{} continues{}{without}", name(at), if *is_alone { " alone" } else { "" })
+            }
+            Step::Admit { at, guest, inviter } => {
+                write!(f, "{} admits {} for {}", name(at), name(guest), name(inviter))
             }
             Step::Quit(at) => write!(f, "{} quits", name(at)),
         }
@@ -146,9 +157,12 @@ pub(crate) fn parse(text: &str) -> Vec<Step> {
         [at, "crashes"] => Step::Crash(computer(at)),
         [at, "backup"] => Step::Backup(computer(at)),
         [at, "restore"] => Step::Restore(computer(at)),
-        [at, "continues"] => Step::Continue { at: computer(at), without: None },
-        [at, "continues", "without", user] => {
-            Step::Continue { at: computer(at), without: Some(computer(user)) }
+        [at, "continues", ref how @ ..] => {
+            let without = how.last().filter(|_| how.contains(&"without")).map(|user| computer(user));
+            Step::Continue { at: computer(at), without, is_alone: how.contains(&"alone") }
+        }
+        [at, "admits", guest, "for", inviter] => {
+            Step::Admit { at: computer(at), guest: computer(guest), inviter: computer(inviter) }
         }
         [at, "quits"] => Step::Quit(computer(at)),
         [at, "names", heir] => Step::HandOver { at: computer(at), heir: computer(heir) },
@@ -203,24 +217,43 @@ pub(crate) fn generate(seed: u64) -> Vec<Step> {
     Way::of(seed).adapt(steps)
 }
 
-/// A history in which Alice hands the album over, and in which the heir may hand it on.
+/// A history in which Alice hands the album over, and in which the heir may hand it on, also back to her and her two computers.
 pub(crate) fn generate_with_hand_overs(seed: u64) -> Vec<Step> {
     let rng = &mut ChaCha12Rng::seed_from_u64(seed);
-    let heirs: Vec<PeerIndex> = [BOB, BOB + 1, BOB + 2].choose_multiple(rng, 2).copied().collect();
+    let mut heirs: Vec<PeerIndex> = [BOB, BOB + 1, BOB + 2].choose_multiple(rng, 2).copied().collect();
+    if rng.gen_ratio(1, 2) {
+        heirs[1] = LAPTOP;
+    }
     let user_count = rng.gen_range(1..=4);
     let users = (BOB..=EVE).choose_multiple(rng, user_count);
 
     let mut steps = steps_beside_hand_overs(rng, &users);
     for (owner, heir) in [(LAPTOP, heirs[0]), (heirs[0], heirs[1])].into_iter().take(rng.gen_range(1..=2)) {
+        let heirs_computers = if heir == LAPTOP { vec![LAPTOP, DESKTOP] } else { vec![heir] };
+        let witness = rng.gen_range(BOB..EVE);
         steps.extend([
             Step::HandOver { at: owner, heir },
-            Step::Meet(vec![owner, heir]),
+            Step::Meet([&heirs_computers[..], &[owner]].concat()),
             Step::Meet(Vec::new()),
         ]);
         steps.extend(steps_beside_hand_overs(rng, &users));
-        let without = rng.gen_ratio(1, 3).then(|| rng.gen_range(DESKTOP..=EVE));
-        steps.extend([Step::Visit(heir), Step::Continue { at: heir, without }, Step::Visit(heir)]);
-        steps.extend(steps_beside_hand_overs(rng, &users));
+
+        // The owner removes her heir, who does not hear of it in time.
+        let is_quarrel = heir != LAPTOP && rng.gen_ratio(1, 6);
+        if is_quarrel {
+            let removal = Step::Change { at: owner, user: heir, role: Role::None };
+            steps.extend([Step::Meet(Vec::new()), Step::Photo(owner), removal]);
+            steps.extend([Step::Visit(owner), Step::Visit(witness)]);
+        }
+
+        for at in heirs_computers {
+            let without = rng.gen_ratio(1, 3).then(|| rng.gen_range(DESKTOP..=EVE));
+            let is_alone = rng.gen_ratio(1, 4);
+            steps.extend((!is_quarrel && !is_alone).then_some(Step::Visit(at)));
+            steps.push(Step::Continue { at, without, is_alone });
+            steps.extend((!is_alone).then_some(Step::Visit(at)));
+            steps.extend(steps_beside_hand_overs(rng, &users));
+        }
     }
     Way::of(seed).adapt(steps)
 }
@@ -233,12 +266,13 @@ fn steps_beside_hand_overs(rng: &mut ChaCha12Rng, users: &[PeerIndex]) -> Vec<St
             [Role::Contributor, Role::Contributor, Role::None, Role::None, Role::Curator, Role::Viewer];
         let change = Step::Change { at, user, role: *roles.choose(rng).unwrap() };
 
-        match rng.gen_range(0..21) {
+        match rng.gen_range(0..24) {
             0..4 => steps.push(change),
             4..10 => steps.extend([Step::Meet(Vec::new()), Step::Photo(at), change, Step::Visit(at)]),
             10..16 => steps.push(Step::Meet((LAPTOP..=EVE).choose_multiple(rng, 2))),
             16..19 => steps.push(Step::Visit(at)),
             19 => steps.extend([Step::Quit(at), Step::Meet(vec![at, user])]),
+            20..23 => steps.push(Step::Admit { at, guest: EVE, inviter: user }),
             _ => steps.push(Step::Crash(at)),
         }
     }

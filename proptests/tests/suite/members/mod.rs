@@ -167,7 +167,7 @@ fn the_promises_about_members_hold_in_stories_and_generated_histories() {
 }
 
 /// Each needs one clause of the rule about forerunners.
-const HAND_OVER_STORIES: [&str; 15] = [
+const HAND_OVER_STORIES: [&str; 23] = [
     // A removal beside the hand-over holds for whoever has typed it, or has heard of it.
     "laptop names bob; meet laptop bob; meet; bob continues; carol removes dave; meet bob carol",
     "laptop names bob; meet laptop bob; meet; bob continues; carol photo; carol removes dave; carol visits; bob visits",
@@ -196,6 +196,19 @@ const HAND_OVER_STORIES: [&str; 15] = [
     "laptop names bob; meet laptop bob; meet; bob continues; dave quits; meet dave carol; meet carol laptop; meet laptop bob",
     // The former owner cannot repeat her removal of a curator. It holds after she has quit.
     "laptop names bob; meet laptop bob; meet; bob continues; laptop removes carol; meet laptop bob; laptop quits",
+    // Carol has heard of the heir's removal, and gets his successor from Dave, who had not.
+    "laptop names bob; meet laptop bob carol dave; meet; laptop photo; laptop removes bob; laptop visits; carol visits; bob continues; meet bob dave; meet dave carol",
+    // Carol has heard that the inviter is no curator any more, or that she is none herself.
+    "laptop photo; laptop demotes bob; laptop visits; carol visits; carol admits eve for bob; laptop names dave; meet laptop dave; dave continues",
+    "laptop photo; laptop demotes carol; laptop visits; carol visits; carol admits eve for bob; laptop names dave; meet laptop dave; dave continues",
+    // The heir's second computer learns of the first successor from the central, or from the first computer, or cannot tell.
+    "laptop names bob; meet laptop bob; bob continues; meet laptop desktop bob; bob names laptop; meet; laptop continues; desktop continues",
+    "laptop names bob; meet laptop bob; bob continues; meet laptop desktop bob; bob names laptop; meet laptop desktop; laptop continues alone; meet; desktop continues",
+    "laptop names bob; meet laptop bob; bob continues; meet laptop desktop bob; bob names laptop; meet; laptop continues alone; desktop continues alone",
+    // Carol has missed the hand-over, removes Dave and lets him in again.
+    "laptop names bob; meet laptop bob; meet; bob continues; carol photo; carol removes dave; carol adds dave; carol visits; bob visits",
+    // The heir lets Dave in again, and Carol meets only him.
+    "laptop removes dave; laptop names bob; meet laptop bob carol; meet; bob continues; bob adds dave; meet bob dave; meet; bob visits; carol visits; meet carol dave",
 ];
 
 #[test]

@@ -39,6 +39,15 @@ impl Moment {
             return Ok(point);
         }
 
+        if let Some(archive) = self.archive_with_change(node, album.id()) {
+            let message = format!(
+                "the change {text} was made in {}, before the hand-over",
+                node.name_with_owner(archive)
+            );
+            let hint = format!("type it again with --album {}", human::short_id(&archive.id().hex()));
+            return Err(Failure::new(Code::NotFound, message, hint));
+        }
+
         if let Some(time_ms) = self.time_ms {
             return node.point_at_time(album, time_ms)?.ok_or_else(|| {
                 let time = terminal::time::date_and_time(&rfc3339(time_ms));
@@ -52,6 +61,12 @@ impl Moment {
         let users = users_named(node, album, text, not_found, HINT)?;
         let points: Vec<Point> = users.iter().map(|user| node.point_of_member(album, user)).collect();
         Ok(album.join(&points))
+    }
+
+    /// `log` also lists the changes of the albums that one continues. If this is such a change, it returns that album.
+    fn archive_with_change<'a>(&self, node: &'a Snapshot, album: AlbumId) -> Option<&'a Album> {
+        let mut archives = node.predecessors_of(album).into_iter().filter_map(|id| node.engine.album(&id));
+        archives.find(|archive| !archive.ops_named(&self.text).is_empty())
     }
 }
 
@@ -75,9 +90,10 @@ pub async fn read_album_at<T: Send + 'static>(
     read: impl FnOnce(&Snapshot, &Album) -> Result<T> + Send + 'static,
 ) -> Result<T> {
     let mut snapshot = node.with(|node| Box::new(node.snapshot())).await?;
-    let id = snapshot.album(label.as_deref())?.id();
+    let mut id = snapshot.album(label.as_deref())?.id();
 
     if let Some(moment) = moment {
+        id = moment.archive_with_change(&snapshot, id).map_or(id, Album::id);
         snapshot = blocking(move || turn_back(snapshot, id, &moment)).await?;
     }
     snapshot.read_off_loop(move |node| read(node, album_here(node, id)?)).await

@@ -63,7 +63,7 @@ impl LostInvitation {
             Some(grant.by) == node.user()
                 && album.device_revoked(&grant.by, &grant.device)
                 && !grant.is_removal()
-                && album.role_of(&grant.user) == Role::None
+                && !album.lists(&grant.user)
                 && !is_replaced
         };
 

@@ -75,7 +75,7 @@ impl FormerMembers {
         let archive_ids = node.predecessors_of(album.id());
         for known in archive_ids.iter().filter_map(|id| node.engine.album(id)).chain([album]) {
             let ever_members = known.members().map(|member| member.user);
-            users.extend(ever_members.filter(|user| !album.may(user, Role::Viewer)));
+            users.extend(ever_members.filter(|user| !album.lists(user)));
         }
         users.retain(|user| Some(*user) != node.user());
 

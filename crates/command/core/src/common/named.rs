@@ -48,7 +48,7 @@ pub fn find_device(node: &Snapshot, label_or_digits: &str) -> Result<PublicKey> 
 /// Finds a member by the name that is shown, by the name that was stated when they were let in, or by the first digits
 /// of the id.
 pub fn find_member(node: &Snapshot, album: &Album, name: &str) -> Result<MemberView> {
-    let members: Vec<MemberView> = album.members().filter(|member| member.role > Role::None).collect();
+    let members: Vec<MemberView> = album.members().filter(|member| member.is_listed()).collect();
     let mut matching: Vec<&MemberView> =
         members.iter().filter(|member| node.name_of(&member.user) == name).collect();
     if matching.is_empty() {
@@ -102,7 +102,7 @@ pub fn find_member_of_any(node: &Snapshot, albums: &[&Album], name: &str) -> Res
 /// The albums that `--all-albums` chooses from, by name.
 pub fn albums_in_use(node: &Snapshot) -> Vec<&Album> {
     let is_usable = |album: &&Album| {
-        node.my_role(album) > Role::None && !album.is_deleted() && !node::albums::has_quit(node, &album.id())
+        node.is_listed_in(album) && !album.is_deleted() && !node::albums::has_quit(node, &album.id())
     };
     let mut albums: Vec<&Album> = node.engine.albums().filter(is_usable).collect();
     albums.sort_by_key(|album| album.name());

@@ -41,7 +41,8 @@ impl OpenPurge {
         for album in node::albums::Inventory::of(node).albums().filter(|album| album.knows_purges()) {
             for purge in album.purges() {
                 let seconds_left = node::purge::time_left(node, &purge.id.header).as_secs();
-                let may_cancel = seconds_left > 0 && (purge.user == me || album.may(&me, Role::Curator));
+                let may_cancel =
+                    seconds_left > 0 && (purge.user == me || node.my_role(album) >= Role::Curator);
                 let is_from_elsewhere = Some(purge.device) != node.device() && !purge.is_expiry;
                 if !may_cancel || !is_from_elsewhere || !is_wanted(album, &purge) {
                     continue;

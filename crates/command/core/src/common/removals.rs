@@ -17,15 +17,15 @@ pub fn find_removals(node: &Snapshot, label: Option<&str>, name: &str) -> Result
 
     let albums = albums_in_use(node);
     let Some(user) = find_member_of_any(node, &albums, name)? else {
-        let members = albums.iter().flat_map(|album| album.roles()).filter(|(_, role)| *role > Role::None);
-        let names: Vec<String> = members.map(|(user, _)| node.name_of(&user)).collect();
+        let members = albums.iter().flat_map(|album| album.listed_users());
+        let names: Vec<String> = members.map(|user| node.name_of(&user)).collect();
 
         let message = format!("no member {name:?} in any of your albums");
         let hint = did_you_mean(name, &names, "\0/members lists the members of an album");
         return Err(Failure::new(Code::NotFound, message, hint));
     };
 
-    let theirs: Vec<&Album> = albums.into_iter().filter(|album| album.may(&user, Role::Viewer)).collect();
+    let theirs: Vec<&Album> = albums.into_iter().filter(|album| album.lists(&user)).collect();
     let allowed: Vec<AlbumId> =
         theirs.iter().filter(|album| may_remove(node, album, user).is_ok()).map(|album| album.id()).collect();
     if allowed.is_empty() {
@@ -34,6 +34,7 @@ pub fn find_removals(node: &Snapshot, label: Option<&str>, name: &str) -> Result
     Ok((user, allowed))
 }
 
+#[expect(clippy::disallowed_methods, reason = "the album judges the removal by the role in its copy")]
 pub fn may_remove(node: &Snapshot, album: &Album, user: UserId) -> Result<()> {
     rights::require_role_for_change(node, album, album.role_of(&user), Role::None)
 }

@@ -73,7 +73,7 @@ impl Transfers {
             transfers.has_new_images |= has_new_images;
             let is_members = |device| {
                 let user = node.known_devices.get(&device).map(|known| known.certificate.user());
-                user.is_some_and(|user| album.role_of(&user) > Role::None)
+                user.is_some_and(|user| album.lists(&user))
             };
             let custody = Custody::of(node, album);
             // A copy at a member who has gone is enough only as long as nobody else waits for it.
@@ -230,5 +230,5 @@ pub fn end_use(node: &Handle, blobs: Vec<BlobHash>) {
 }
 
 pub fn has_other_members(node: &Snapshot, album: &Album) -> bool {
-    album.members().any(|member| member.role > Role::None && Some(member.user) != node.user())
+    album.members().any(|member| member.is_listed() && Some(member.user) != node.user())
 }

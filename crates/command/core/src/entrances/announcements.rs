@@ -92,6 +92,10 @@ impl Publication {
                 is_tv,
                 is_selection: terms.contains(&SELECTION),
                 is_chosen: terms.contains(&CHOSEN),
+                #[expect(
+                    clippy::disallowed_methods,
+                    reason = "its maker's computer may not have heard the news, and keeps the link open"
+                )]
                 is_ending: !has_permit || !album.may(&maker, Role::Contributor) || album.is_deleted(),
                 gets: gets.iter().map(ToString::to_string).collect(),
             });

@@ -21,7 +21,7 @@ pub struct AlbumAudience {
 }
 
 pub(crate) fn other_members(album: &Album, me: Option<UserId>) -> impl Iterator<Item = UserId> {
-    let others = album.members().filter(move |member| member.role > Role::None && Some(member.user) != me);
+    let others = album.members().filter(move |member| member.is_listed() && Some(member.user) != me);
     others.map(|member| member.user)
 }
 

@@ -299,7 +299,7 @@ fn named_files(node: &Snapshot) -> Named {
 
     let mut named = Named { missed: missed_files(node), ..Named::default() };
     for album in node::albums::Inventory::of(node).albums() {
-        let is_counted_elsewhere = first_user.is_some_and(|user| album.may(&user, crdt::fact::Role::Viewer));
+        let is_counted_elsewhere = first_user.is_some_and(|user| album.lists(&user));
         for view in album.images() {
             named.others.extend(view.image.preview.map(|preview| preview.hash.0));
             named.images.push(NamedImage {

@@ -89,7 +89,7 @@ fn find_meanings(node: &Snapshot, label: Option<&str>, texts: &BTreeSet<String>)
 
     let Ok(album) = node.album(label) else { return WordMeanings { looked_in: None, meanings } };
 
-    let members = album.members().filter(|member| member.role > Role::None);
+    let members = album.members().filter(|member| member.is_listed());
     let member_names = members.map(|member| node.name_of(&member.user));
     let tags = albums_commands::notes::tags::count_tags(&node::photos::Photos::of_album(node, album))
         .into_iter()

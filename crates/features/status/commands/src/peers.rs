@@ -145,7 +145,7 @@ fn peer_entries(node: &Node) -> Vec<PeerEntry> {
             (false, None) if node.engine.is_device_online(device) => "online",
             (false, None) => "away",
         };
-        let shared_albums = || node.engine.albums().filter(|album| album.role_of(&user) > Role::None);
+        let shared_albums = || node.engine.albums().filter(|album| album.lists(&user));
         let address = link.map(|link| link.address).or(known_peer.addresses_to_try().first().copied());
         let last_seen = link.map(|_| clock_ms()).or(known_peer.last_seen_ms);
         let shortest_answer = link.and(node.response_times.get(device)).and_then(|times| times.iter().min());

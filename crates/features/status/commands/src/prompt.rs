@@ -51,7 +51,7 @@ impl Command for Prompt {
         };
         let read_facts = move |node: &mut Node| {
             let album = album_id.and_then(|id| node.engine.album(&id));
-            let is_member = |user: &UserId| album.is_some_and(|album| album.role_of(user) > Role::None);
+            let is_member = |user: &UserId| album.is_some_and(|album| album.lists(user));
             let stage_result_percent = album_id.and_then(|id| node.stage_results.percent(&id));
             let account = node.account.as_ref().filter(|_| node.signed_in);
             PromptFacts {

@@ -105,7 +105,7 @@ fn read_replica(node: &Snapshot, album: &Album, user: UserId) -> Replica {
     };
 
     for member in album.members() {
-        let users = if member.role > Role::None { &mut replica.members } else { &mut replica.removed };
+        let users = if member.is_listed() { &mut replica.members } else { &mut replica.removed };
         users.insert(member.user.hex());
     }
     if node.uninvited(album).is_some() {

@@ -23,8 +23,9 @@ pub async fn follow_hand_overs(node: &Handle, request: &Request) -> Result<()> {
     let is_unattended = request.is_unattended();
     let find = move |node: &mut Node| -> Vec<AlbumId> {
         let has_not_heard = is_unattended && node::keep::is_starting(node);
-        let may_be_due =
-            |album: &&Album| is_about_to_follow(node, album) || (has_not_heard && album.roles().len() > 1);
+        let may_be_due = |album: &&Album| {
+            is_about_to_follow(node, album) || (has_not_heard && album.listed_users().len() > 1)
+        };
 
         node.engine.albums().filter(may_be_due).map(Album::id).collect()
     };

@@ -7,15 +7,14 @@ use crdt::carry::Scope;
 use crdt::succession::Unfit;
 use messages::ELSEWHERE;
 use messages::Progress;
-use node::albums::{Gap, Inventory};
 use node::photos::{PhotoCount, Photos};
 use node::space::{IfUnreadable, Space};
 use node::succession;
 use tokio::time::{Instant, sleep};
 
-use crate::{carrying, exchange, keeper, names_of};
+use crate::{carrying, exchange, keeper, names_of, only_successor};
 use albums_commands::albums::succession_notes::NAMED_MEMBERS;
-use commands_core::common::absent_albums::AbsentAlbum;
+use commands_core::common::absent_albums;
 use commands_core::common::named::{albums_in_use, find_member};
 use commands_core::prelude::*;
 use commands_core::selection::twins::LaterTwins;
@@ -114,9 +113,9 @@ impl Command for ContinueAlbum {
         }
         Box::pin(exchange::hear_about(call.node, candidates.clone())).await?;
 
-        // This asks the central server for the user's albums, among which may be a successor.
-        AbsentAlbum::read(call.node).await?;
+        let at_central = only_successor::ask_central(call.node).await?;
 
+        let is_for_all_albums = self.all_albums;
         let to_choose_from = candidates.clone();
         let (albums, without) =
             call.node.with(move |node| self.choose(call.album.as_deref(), node, to_choose_from)).await??;
@@ -125,7 +124,7 @@ impl Command for ContinueAlbum {
 
         for (done, (old, name)) in (0..).zip(albums.clone()) {
             let _ = call.progress.try_send(Progress::new(format!("continuing {name}"), done, total, "share"));
-            match Box::pin(continue_one(call.node, old, without.clone())).await {
+            match Box::pin(continue_one(call.node, old, without.clone(), at_central.clone())).await {
                 Ok(continued) => reply.albums.push(continued),
                 Err(failure) if total == 1 => return Err(failure),
                 Err(failure) => reply.failed.push(crate::failure_text(&name, &failure)),
@@ -145,6 +144,13 @@ impl Command for ContinueAlbum {
             {
                 sleep(exchange::POLL_INTERVAL).await;
             }
+        }
+
+        if is_for_all_albums
+            && let Some(shortfall) =
+                absent_albums::shortfall_of_change(call.node, "it is not continued").await?
+        {
+            return Err(shortfall.with_reply(reply));
         }
         Ok(reply)
     }
@@ -240,10 +246,15 @@ fn old_album<'a>(node: &'a Snapshot, named: &'a Album) -> Result<&'a Album> {
     })
 }
 
-async fn continue_one(node: &Handle, old: AlbumId, without: BTreeSet<UserId>) -> Result<ContinuedAlbum> {
+async fn continue_one(
+    node: &Handle,
+    old: AlbumId,
+    without: BTreeSet<UserId>,
+    at_central: BTreeSet<crdt::id::PublicKey>,
+) -> Result<ContinuedAlbum> {
     let mut moved = node.successions().turn().await;
 
-    let (new, durable) = node.with(move |node| find_or_begin(node, old)).await??;
+    let (new, durable) = node.with(move |node| find_or_begin(node, old, at_central)).await??;
     wait_until_stored(durable).await?;
     let created = node.with(move |node| node.followed(old) != new).await?;
 
@@ -263,10 +274,7 @@ async fn continue_one(node: &Handle, old: AlbumId, without: BTreeSet<UserId>) ->
 
     central::announce_members(node, new).await;
     let begin_receipts = move |node: &mut Node| {
-        let is_removed =
-            |user: &UserId| node.engine.album(&new).is_some_and(|album| album.lowered(user).is_some());
-        let removed: Vec<UserId> = without.into_iter().filter(is_removed).collect();
-        removed.into_iter().for_each(|user| node.begin_receipt(Subject::Member(new, user)));
+        without.into_iter().for_each(|user| node.begin_receipt(Subject::Member(new, user)));
     };
     node.with(begin_receipts).await?;
 
@@ -275,7 +283,11 @@ async fn continue_one(node: &Handle, old: AlbumId, without: BTreeSet<UserId>) ->
 }
 
 /// The user's successor of an album, which is begun if there is none.
-fn find_or_begin(node: &mut Node, id: AlbumId) -> Result<(AlbumId, Option<Durable>)> {
+fn find_or_begin(
+    node: &mut Node,
+    id: AlbumId,
+    at_central: BTreeSet<crdt::id::PublicKey>,
+) -> Result<(AlbumId, Option<Durable>)> {
     let old = album_here(node, id)?;
     let me = node.user().ok_or_else(|| edit_failure(EditError::NoUser))?;
     let is_own_successor = |album: &&Album| album.continues() == Some(id) && album.owner() == Some(me);
@@ -290,20 +302,18 @@ fn find_or_begin(node: &mut Node, id: AlbumId) -> Result<(AlbumId, Option<Durabl
     let is_usable = |album: &&Album| {
         !node::albums::has_quit(node, &album.id())
             && !album.is_deleted()
-            && old.check_successor(album, &me) != Err(Unfit::Disowned)
+            && node.engine.members(old).check_successor(album, &me) != Err(Unfit::Disowned)
     };
-    let begun = node.engine.all_albums().filter(is_own_successor).find(is_usable).map(Album::id);
+    let begun = node.engine.all_albums().filter(is_own_successor).find(is_usable);
+
+    // Nobody can follow one that is unfinished, so the user may have begun again elsewhere.
+    if !begun.is_some_and(Album::is_ready) {
+        only_successor::require(node, old, begun.map(Album::id), at_central)?;
+    }
     if let Some(begun) = begun {
-        return Ok((begun, None));
+        return Ok((begun.id(), None));
     }
 
-    if old.offers().iter().any(|offer| offer.by == me && !node::albums::has_quit(node, &offer.next)) {
-        let message =
-            format!("you have continued {} on another computer, and that has not arrived here", old.name());
-        let hint = "switch it on and type \0/sync; if it is lost, \0/revokeDevice lets you begin again";
-        return Err(Failure::new(Code::Unreachable, message, hint));
-    }
-    refuse_absent_successor(node, old)?;
     albums_commands::albums::create_album::refuse_own_name(node, old.name()).map_err(|failure| Failure {
         hint: "give that one another name first: \0/renameAlbum NEW --album NAME@YOU".to_owned(),
         ..failure
@@ -314,31 +324,6 @@ fn find_or_begin(node: &mut Node, id: AlbumId) -> Result<(AlbumId, Option<Durabl
     Ok((new, Some(durable)))
 }
 
-/// The copy of the old album lacks the offer of the user's other computer until it meets a member. But the central server may have
-/// listed that successor, which has the same name, or passed on the proof of its hand-over.
-fn refuse_absent_successor(node: &Snapshot, old: &Album) -> Result<()> {
-    let namesakes = Inventory::of(node).gaps().into_iter().filter_map(|gap| match gap {
-        Gap::Awaited { album, name } | Gap::NotEntered { album, name } => {
-            (name? == old.name()).then_some(album)
-        }
-        _ => None,
-    });
-    let own_offers =
-        node.engine.proved_successors(old.id()).into_iter().filter(|offer| Some(offer.by) == node.user());
-    let mut successors = namesakes.chain(own_offers.map(|offer| offer.next));
-    let Some(successor) = successors.find(|album| !node::albums::has_quit(node, album)) else {
-        return Ok(());
-    };
-
-    let message =
-        format!("you have an album {} on another computer, and that has not arrived here", old.name());
-    let id = human::short_id(&successor.hex());
-    let hint = format!(
-        "switch on a computer that has it, and type \0/sync; if it is permanently gone: \0/quitAlbum {id}"
-    );
-    Err(Failure::new(Code::Unreachable, message, hint))
-}
-
 fn write_members(
     node: &mut Node,
     old: AlbumId,
@@ -347,7 +332,7 @@ fn write_members(
 ) -> Result<Option<Durable>> {
     let successor = album_here(node, new)?;
     if successor.is_ready()
-        && let Some(member) = without.iter().find(|user| successor.may(user, Role::Viewer))
+        && let Some(member) = without.iter().find(|user| successor.lists(user))
     {
         let name = node.name_of(member);
         let message = format!("you have continued {} with {name} already", successor.name());
@@ -389,7 +374,7 @@ fn with_unfinished(
 fn renew_offer(node: &mut Node, old: AlbumId, new: AlbumId) -> Result<Option<Durable>> {
     let album = album_here(node, old)?;
     let is_offered = album.offers().iter().any(|offer| offer.next == new && Some(offer.by) == node.user());
-    if is_offered || node.my_role(album) == Role::None {
+    if is_offered || !node.is_listed_in(album) {
         return Ok(None);
     }
 
@@ -439,9 +424,9 @@ fn is_anybody_about_to_follow(node: &Node, old: AlbumId) -> bool {
     };
 
     let followers = old.followers();
-    node.engine.linked().any(|(_, user)| {
-        old.may(&user, Role::Viewer) && successor.may(&user, Role::Viewer) && !followers.contains_key(&user)
-    })
+    node.engine
+        .linked()
+        .any(|(_, user)| old.lists(&user) && successor.lists(&user) && !followers.contains_key(&user))
 }
 
 impl ContinuedAlbum {

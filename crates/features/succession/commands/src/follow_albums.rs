@@ -143,7 +143,7 @@ pub(super) fn check_fit(node: &Snapshot, id: AlbumId) -> Result<AlbumId, Unfit> 
     if matches!(node.engine.shelf(&id), Some(Shelf::Archive { .. })) {
         return match node::custody::was_removed_from(node, album) {
             true => Err(Unfit::LeftOut),
-            false => album.may(&me, Role::Viewer).then_some(from).ok_or(Unfit::Incomplete),
+            false => album.lists(&me).then_some(from).ok_or(Unfit::Incomplete),
         };
     }
 
@@ -154,7 +154,7 @@ pub(super) fn check_fit(node: &Snapshot, id: AlbumId) -> Result<AlbumId, Unfit> 
     if album.owner().is_some_and(|heir| has_lost_member(node, from, heir)) {
         return Err(Unfit::Disowned);
     }
-    old.check_successor(album, &me).map(|()| from)
+    node.engine.members(old).check_successor(album, &me).map(|()| from)
 }
 
 /// Fetches albums, hidden, and waits for as long as more of them arrives.
@@ -234,7 +234,7 @@ fn album_whose_trash_opens(node: &Snapshot, successor: AlbumId) -> Option<AlbumI
     let old = node.engine.album(&check_fit(node, successor).ok()?)?;
     let new_owner = node.engine.album(&successor)?.owner()?;
 
-    let is_trusted = old.may(&new_owner, Role::Curator) || old.heir() == Some(new_owner);
+    let is_trusted = node.engine.members(old).may(&new_owner, Role::Curator) || old.heir() == Some(new_owner);
     (old.owner() == node.user() && !is_trusted).then(|| old.id())
 }
 
@@ -248,7 +248,7 @@ fn describe(node: &Snapshot, id: AlbumId) -> Result<Option<(AlbumId, FollowedAlb
     let owner_of = |album: &Album| album.owner().map(|owner| node.name_of(&owner)).unwrap_or_default();
 
     // Nothing is carried into a deleted album.
-    let may_add = |user: UserId| new.may(&user, Role::Contributor) && !new.is_deleted();
+    let may_add = |user: UserId| node.engine.members(new).may(&user, Role::Contributor) && !new.is_deleted();
     let goes_along = |adder: UserId| Some(adder) == node.user() && may_add(adder);
     let missing =
         old.entry_refs().filter(|entry| !new.names_blob(&entry.file()) && !goes_along(entry.user()));

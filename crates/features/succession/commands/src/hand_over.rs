@@ -45,7 +45,7 @@ impl HandOver {
         };
 
         let (albums, skipped): (Vec<&Album>, _) =
-            albums.into_iter().partition(|it| it.may(&heir, Role::Viewer));
+            albums.into_iter().partition(|it| node.engine.members(it).may(&heir, Role::Viewer));
         let names = |albums: &[&Album]| albums.iter().map(|album| album.name().to_owned()).collect();
         let reply = HandedOver {
             heir: node.name_of(&heir),
@@ -59,7 +59,9 @@ impl HandOver {
     /// The albums whose trash the heir cannot restore yet.
     fn with_closed_trash(&self, album_label: Option<&str>, node: &Snapshot) -> Result<Vec<AlbumId>> {
         let (heir, mut albums, _) = self.plan(album_label, node)?;
-        albums.retain(|id| node.engine.album(id).is_some_and(|album| !album.may(&heir, Role::Curator)));
+        albums.retain(|id| {
+            node.engine.album(id).is_some_and(|album| !node.engine.members(album).may(&heir, Role::Curator))
+        });
         Ok(albums)
     }
 

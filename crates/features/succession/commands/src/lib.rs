@@ -31,6 +31,7 @@ pub mod hand_over;
 pub mod keeper;
 mod late_purges;
 mod moves;
+mod only_successor;
 mod removals;
 pub mod set_role;
 mod splits;

@@ -26,7 +26,7 @@ pub(super) fn all(node: &Snapshot) -> Vec<AlbumSplit> {
 
 fn of_album(node: &Snapshot, album: &Album) -> Option<AlbumSplit> {
     let me = node.user()?;
-    let members = album.members().filter(|member| member.role > Role::None);
+    let members = album.members().filter(|member| member.is_listed());
     let others: Vec<UserId> = members.map(|member| member.user).filter(|user| *user != me).collect();
 
     let old = album.continues().filter(|old| node.followed(*old) == album.id());
@@ -37,7 +37,7 @@ fn of_album(node: &Snapshot, album: &Album) -> Option<AlbumSplit> {
     let has_stayed = |user: &UserId| {
         !followers.contains_key(user)
             && album.owner() != Some(*user)
-            && old.is_some_and(|old| old.may(user, Role::Viewer))
+            && old.is_some_and(|old| old.lists(user))
     };
     let stayed: Vec<UserId> = others.iter().copied().filter(has_stayed).collect();
 
@@ -45,7 +45,7 @@ fn of_album(node: &Snapshot, album: &Album) -> Option<AlbumSplit> {
     apart.extend(gone_on_from(node, album).into_iter().flat_map(|gone_on| gone_on.users));
     apart.sort();
 
-    let may_return = |old: &&Album| old.may(&me, Role::Viewer) && !node::custody::was_removed_from(node, old);
+    let may_return = |old: &&Album| old.lists(&me) && !node::custody::was_removed_from(node, old);
     Some(AlbumSplit {
         album: album.name().to_owned(),
         album_id: album.id().into(),

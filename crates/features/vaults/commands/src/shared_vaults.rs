@@ -10,7 +10,8 @@ use commands_core::prelude::*;
 
 /// Whether other members may have left changes in a vault of this album.
 pub fn has_any(node: &Snapshot, id: AlbumId) -> bool {
-    let is_shared = |album: &Album| album.roles().len() > 1 && !vault_sync::shared_vaults(album).is_empty();
+    let is_shared =
+        |album: &Album| album.listed_users().len() > 1 && !vault_sync::shared_vaults(album).is_empty();
     node.engine.album(&id).is_some_and(is_shared)
 }
 

@@ -6,7 +6,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{PublicKey, UserId};
 use crdt::keys::Certificate;
 
@@ -25,7 +24,7 @@ impl Survey {
             return None;
         }
 
-        let former_members = album.members().filter(|member| member.role == Role::None);
+        let former_members = album.members().filter(|member| !member.is_listed());
         let mut untold: BTreeSet<UserId> = former_members.map(|member| member.user).collect();
         untold.retain(|user| !self.has_ended(&mark_of(user)));
         if untold.is_empty() {

@@ -7,7 +7,6 @@ use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{BlobHash, PublicKey, UserId};
 use crdt::keys::Certificate;
 
@@ -16,7 +15,7 @@ use crate::{AlbumFile, Catalog, Claim, DAY_MS, LogFile, Name, Pack, Piece, Visit
 /// Whether a device may read an album now.
 pub fn is_member(album: &Album, device: &Certificate) -> bool {
     let user = device.user();
-    album.may(&user, Role::Viewer) && !album.device_revoked(&user, &device.device)
+    album.lists(&user) && !album.device_revoked(&user, &device.device)
 }
 
 /// What is known of a pack, the best first.

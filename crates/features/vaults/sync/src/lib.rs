@@ -55,7 +55,6 @@ use std::collections::BTreeMap;
 use std::sync::Arc;
 use std::time::Duration;
 
-use crdt::fact::Role;
 use crdt::id::{AlbumId, VaultId};
 use crdt::keys::KeyPair;
 use engine::{Engine, VaultStock};
@@ -273,7 +272,7 @@ impl Vaults {
         let Some(me) = me else { return };
         let unintroduced = engine.albums().filter(|album| {
             !shared_vaults(album).is_empty()
-                && album.may(&me, Role::Viewer)
+                && album.lists(&me)
                 && album.certificates().all(|it| it.user() != me)
         });
         for album in unintroduced.map(crdt::Album::id).collect::<Vec<_>>() {

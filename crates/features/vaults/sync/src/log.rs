@@ -6,6 +6,7 @@ use crdt::keys::{Certificate, KeyPair};
 use crdt::op::Op;
 use futures_util::StreamExt;
 use messages::{Code, Failure};
+use node::invitations::links::distrusted_links;
 use node::space::IfUnreadable;
 use node::space::Space;
 use rand::rngs::OsRng;
@@ -359,9 +360,15 @@ impl Vault {
 
         loop {
             let id = self.album;
-            let read_readers =
-                move |node: &mut Node| (known_certificates(node, id), node.engine.exclusions().clone());
-            let (known, exclusions) = self.handle.with(read_readers).await?;
+            let read_readers = move |node: &mut Node| {
+                let distrusted = node.engine.album(&id).map(|album| distrusted_links(node, album));
+                (
+                    known_certificates(node, id),
+                    node.engine.exclusions().clone(),
+                    distrusted.unwrap_or_default(),
+                )
+            };
+            let (known, exclusions, distrusted) = self.handle.with(read_readers).await?;
             let (certificate, now) = (me.author.certificate.clone(), clock_ms());
             let claim =
                 self.link_key().map(|key| Claim::new(&key, self.album, &certificate, me.name.clone()));
@@ -375,11 +382,7 @@ impl Vault {
 
                 // Whoever has made a link or has come in by it can read by its key.
                 let mut all = links_of(&album);
-                all.retain(|link| {
-                    let has_paused_guest =
-                        link.users.iter().any(|user| exclusions.members.contains(&(id, *user)));
-                    link.state != LinkState::Open || !(has_paused_guest || is_shut_out(&link.stated.author))
-                });
+                all.retain(|link| !distrusted.contains(&link.stated.fact.key));
                 let keys = |states: &[LinkState]| {
                     all.iter()
                         .filter(|it| states.contains(&it.state) && now < it.stated.fact.until)

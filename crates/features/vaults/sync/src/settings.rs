@@ -4,7 +4,6 @@
 use std::collections::{BTreeMap, BTreeSet};
 
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{Digest, UserId, VaultId};
 use engine::Shelf;
 use remote::Place;
@@ -105,7 +104,7 @@ impl Settings {
             // A vault that was in use goes on after the membership has ended, so that it learns of a quit.
             let chosen = choices.get(&key);
             let was_in_use = chosen.is_some_and(|chosen| chosen.read.is_some());
-            let is_wanted = album.may(me, Role::Viewer) || was_in_use;
+            let is_wanted = album.lists(me) || was_in_use;
             let is_off = chosen.is_some_and(|chosen| chosen.is_off);
             let is_taken = all.iter().any(|(other_key, _)| *other_key == key);
             if is_wanted && !is_off && !is_taken {

@@ -13,6 +13,7 @@ use crdt::{Album, ChatLine, Draft};
 use crate::Engine;
 
 /// The live quit lines of present members.
+#[expect(clippy::disallowed_methods, reason = "what a line means follows from the ops alone")]
 pub fn quit_lines(album: &Album) -> impl Iterator<Item = ChatLine> {
     album.chat().filter(|line| match album.role_of(&line.user) {
         Role::None => false,
@@ -24,6 +25,7 @@ pub fn quit_lines(album: &Album) -> impl Iterator<Item = ChatLine> {
 }
 
 /// The quit lines that a member with this role may confirm.
+#[expect(clippy::disallowed_methods, reason = "the album judges the removal by the role in its copy")]
 pub fn quits_to_confirm(album: &Album, own_role: Role) -> Vec<ChatLine> {
     quit_lines(album)
         .filter(|line| own_role >= Role::Curator && album.role_of(&line.user) < own_role)

@@ -85,7 +85,7 @@ impl Engine {
             return BTreeSet::new();
         };
         let Some(me) = self.me.as_ref().map(|me| me.author.user()) else { return BTreeSet::new() };
-        let own_role = self.role_with_news(successor, &me);
+        let own_role = self.members(successor).expected_role(&me);
 
         // A removal that is detached or on hold may be a thief's.
         let is_valid = |removal: &RoleChange| {
@@ -128,6 +128,23 @@ impl Engine {
         let mut removals = old.standing_removals();
         removals.extend(self.verdict(&old.id()).into_iter().flat_map(|verdict| &verdict.removals));
         album.unanswered_removals(old, removals)
+    }
+
+    /// The users whom a grant may have let into an album's forerunner, by history that has not arrived.
+    pub(super) fn awaited_before(&self, album: &Album) -> BTreeSet<UserId> {
+        let verdict = album.continues().and_then(|old| self.verdict(&old));
+        verdict.map(|verdict| verdict.awaited.clone()).unwrap_or_default()
+    }
+
+    /// All removals from the albums before this one that this device has heard of. A change here lists them, also those that the heir
+    /// knew: another computer may have the removal, and lack the proof that the heir knew it. It reads the whole history.
+    pub(crate) fn removals_heard_before(&self, id: AlbumId) -> Vec<RoleChange> {
+        let mut removals = Vec::new();
+        for old in self.forerunners(id).filter_map(|id| self.album(&id)) {
+            let changes = self.pending_changes(&old.id()).iter().copied().chain(old.role_changes());
+            removals.extend(changes.filter(RoleChange::is_removal));
+        }
+        removals
     }
 
     /// The albums here that continue this one, directly or not. Each comes after its forerunner.

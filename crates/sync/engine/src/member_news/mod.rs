@@ -4,11 +4,15 @@
 //! names, and refuse whoever was let in meanwhile. So ops about members also travel alone, between peers and through the central.
 //!
 //! `rule` decides what follows from them. This file feeds it, and hands its [`Verdict`] to the rest of the engine, which treats a
-//! paused member as a former one (`exclusions`). The shell carries the ops, and stores each [`NewsToStore`] in the actions.
+//! paused member as a former one (`exclusions`). Everybody else asks [`Members`]. The shell carries the ops, and stores each [`NewsToStore`] in the actions.
 //! No verdict on an op depends on any of this, so all replicas still reach the same state.
 
+#![allow(clippy::disallowed_methods, reason = "this is where the copy's roles and the news are put together")]
+
+mod continuing;
 mod forerunners;
 mod hand_overs;
+mod members;
 mod own_removals;
 mod rule;
 mod telling;
@@ -24,6 +28,8 @@ use crdt::op::Op;
 use crdt::succession::HandOver;
 use serde::{Deserialize, Serialize};
 
+pub use self::continuing::{OwnComputers, SecondSuccessor};
+pub use self::members::{MayNotAdmit, Members, role_needed_to_give};
 pub use self::own_removals::RemovalEffect;
 pub(crate) use self::rule::Verdict;
 pub use self::rule::{Pause, PauseCause};
@@ -178,12 +184,6 @@ impl Engine {
         })
     }
 
-    /// A user's role with the pending changes. These can only lower it, since a detached grant admits nobody.
-    pub fn role_with_news(&self, album: &Album, user: &UserId) -> Role {
-        let role = album.role_of(user);
-        self.verdict(&album.id()).map_or(role, |verdict| verdict.role_left(album, user, role))
-    }
-
     /// The name that a detached grant that counts gives a user. It is not cleaned for display.
     pub fn name_in_news(&self, user: &UserId) -> Option<String> {
         let ops = self.member_news.values().flat_map(|news| &news.verdict.wanted);
@@ -271,8 +271,11 @@ impl Engine {
         let by_successors = self.pauses_by_successors(&replica.album);
         let unanswered = self.removals_before(&replica.album);
 
+        let awaited_before = self.awaited_before(&replica.album);
+
         let news = Arc::make_mut(self.member_news.entry(id).or_default());
         news.verdict = Verdict::of(&replica.album, &news.detached, &news.late, unanswered);
+        news.verdict.add_awaited_before(&awaited_before);
         news.verdict.add_pauses_by_successors(by_successors);
 
         // If a write that is under way fails, the album goes back to what the disk has, and the news is needed again.

@@ -148,6 +148,13 @@ impl Verdict {
         verdict
     }
 
+    /// Whoever may have been let into the forerunner again waits for its history here too, and is not told that they are out.
+    pub(crate) fn add_awaited_before(&mut self, awaited_before: &BTreeSet<UserId>) {
+        let by_forerunner = self.paused.iter().filter(|(_, pause)| pause.cause == PauseCause::Forerunner);
+        let users = by_forerunner.map(|(user, _)| *user);
+        self.awaited.extend(users.filter(|user| awaited_before.contains(user)));
+    }
+
     /// Adds the pauses by a successor. Those members are carriers, since they may be the first to bring the hand-over, or the news
     /// that it was taken back.
     pub(crate) fn add_pauses_by_successors(&mut self, pauses: BTreeMap<UserId, Pause>) {
@@ -192,12 +199,24 @@ impl Verdict {
     }
 
     /// The ops that a change of this user's role answers. Only the owner overrules detached ones. Removals come first, as a fact
-    /// has room for only so many.
-    pub(crate) fn ops_to_overrule(&self, user: &UserId, is_owner: bool) -> Vec<HeaderHash> {
+    /// has room for only so many. `earlier` are the removals from the albums before this one.
+    pub(crate) fn ops_to_overrule(
+        &self,
+        user: &UserId,
+        is_owner: bool,
+        earlier: &[RoleChange],
+    ) -> Vec<HeaderHash> {
         let changes = self.unanswered.iter().chain(self.pending.iter().filter(|_| is_owner));
         let mut changes: Vec<&RoleChange> = changes.filter(|it| it.user == *user).collect();
         changes.sort_by_key(|change| !change.is_removal());
-        changes.into_iter().map(|change| change.op).collect()
+
+        let mut ops: Vec<HeaderHash> = changes.into_iter().map(|change| change.op).collect();
+        for removal in earlier.iter().filter(|it| it.user == *user) {
+            if !ops.contains(&removal.op) {
+                ops.push(removal.op);
+            }
+        }
+        ops
     }
 
     fn drop_overruled(&mut self, album: &Album, in_copy: &[RoleChange], late: &BTreeSet<HeaderHash>) {

@@ -13,6 +13,10 @@ pub fn draft(album: &Album, user: &UserId, plans: &[PurgePlan], at_ms: u64, is_e
     let facts = plans.iter().map(|plan| Fact::Purge { image: plan.file, at: at_ms, expired: is_expiry });
     let live =
         plans.iter().flat_map(|plan| &plan.entries).filter(|entry| entry.is_live).map(|entry| entry.id);
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "the album refuses a whole op if its copy does not allow one removal"
+    )]
     let removes = live.filter(|id| album.remove_need(id, user).is_some_and(|need| album.may(user, need)));
     Draft { facts: facts.collect(), removes: removes.collect::<BTreeSet<_>>().into_iter().collect() }
 }

@@ -25,9 +25,7 @@ impl Snapshot {
     /// The user's revoked devices, each with the albums here that lack its `revoke` op. Those that no album lacks are left out.
     pub fn unrecorded_revocations(&self) -> Vec<(PublicKey, Vec<AlbumId>)> {
         let lacks_op = |album: &&Album, device: &PublicKey| {
-            self.user().is_some_and(|me| {
-                album.may(&me, crdt::fact::Role::Viewer) && !album.device_revoked(&me, device)
-            })
+            self.user().is_some_and(|me| album.lists(&me) && !album.device_revoked(&me, device))
         };
         let with_albums = self.own_revoked_devices().map(|device| {
             let albums = self.engine.albums().filter(|album| lacks_op(album, &device));

@@ -1,7 +1,6 @@
 //! Remembers the devices that were refused because their calotype is too old, so that `status` and `doctor` can name them.
 
 use crate::space::{IfUnreadable, Space};
-use crdt::fact::Role;
 use crdt::id::PublicKey;
 use crdt::keys::Certificate;
 
@@ -61,7 +60,7 @@ impl Snapshot {
             let user = known.certificate.user();
 
             let is_recent = clock_ms().abs_diff(at_ms) < NAMED_MS;
-            let is_member = self.engine.albums().any(|album| album.role_of(&user) > Role::None);
+            let is_member = self.engine.albums().any(|album| album.lists(&user));
             let is_welcome =
                 (is_member || self.user() == Some(user)) && !self.is_device_revoked(&user, &device);
 

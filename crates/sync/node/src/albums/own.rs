@@ -9,7 +9,6 @@ use std::sync::Arc;
 
 use crate::space::{IfUnreadable, Space};
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
 use engine::quit_lines;
 use serde::{Deserialize, Serialize};
@@ -45,7 +44,7 @@ impl Note {
         if !album.has_genesis() {
             return None;
         }
-        if album.role_of(&user) == Role::None {
+        if !album.lists(&user) {
             let was_member = album.members().any(|member| member.user == user);
             return was_member.then_some(Note::Ended);
         }

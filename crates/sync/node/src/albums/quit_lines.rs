@@ -79,6 +79,10 @@ fn confirm_in(node: &mut Node, id: AlbumId, since: u64) -> bool {
     }
     let is_linked = node.engine.linked().any(|(_, user)| lines.iter().any(|line| line.user == user));
     // Another curator may have confirmed the line long ago, and have let the user in again.
+    #[expect(
+        clippy::disallowed_fields,
+        reason = "a curator who has lost the role since may have confirmed it too"
+    )]
     let is_up_to_date = album.members().filter(|member| member.role >= Role::Curator).count() == 1
         || node.engine.standing(&id).iter().any(|(_, standing)| *standing == Standing::Equal);
     if now < since + GRACE_MS && (is_linked || !is_up_to_date) {

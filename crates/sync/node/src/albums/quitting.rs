@@ -9,7 +9,6 @@ use std::time::Duration;
 use crate::space::Marks;
 use crate::space::{IfUnreadable, Space};
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash, UserId};
 use decoder::explain::ExplainedError as _;
 use engine::{OWNERS_QUIT_LINE, QUIT_LINE, Standing, quit_lines};
@@ -292,7 +291,7 @@ fn say_line(node: &mut Node, id: AlbumId) -> Option<Durable> {
     if step_of(node, &id) != Some(Step::Begun) || node.engine.me().is_none() {
         return None;
     }
-    let is_member = node.engine.album(&id).is_some_and(|album| node.my_role(album) > Role::None);
+    let is_member = node.engine.album(&id).is_some_and(|album| node.is_listed_in(album));
     if !is_member || node.is_revoked() {
         // An album whose write has failed is missing from the engine for a moment.
         let is_stored = node.db().op_count(&id.0).is_ok_and(|count| count > 0);
@@ -315,7 +314,7 @@ fn may_be_heard_soon(node: &mut Node, id: AlbumId) -> bool {
     let album = node.engine.album(&id).filter(|_| step_of(node, &id) == Some(Step::Said));
     let Some(album) = album else { return false };
     let is_anybody_linked = !node.engine.standing(&id).is_empty();
-    let is_member = node.my_role(album) > Role::None;
+    let is_member = node.is_listed_in(album);
     if !is_anybody_linked && is_member && node.album_states.emptied.contains(&id) {
         return false;
     }
@@ -334,7 +333,7 @@ fn may_be_heard_soon(node: &mut Node, id: AlbumId) -> bool {
 /// Whether a device that stays has all ops of the album, or there is no such device.
 fn is_heard(node: &Node, album: &Album) -> bool {
     let lines: Vec<_> = quit_lines(album).collect();
-    let mut staying: BTreeSet<UserId> = album.roles().into_keys().collect();
+    let mut staying: BTreeSet<UserId> = album.listed_users();
     staying.retain(|user| lines.iter().all(|line| line.user != *user));
     // The last member of a deleted album still has to tell their own other machines, unless one of these has quit too.
     if let Some(me) = node.user().filter(|_| staying.is_empty()) {
@@ -354,7 +353,7 @@ fn is_heard(node: &Node, album: &Album) -> bool {
 /// In an album that the user has entered again: removes their quit lines, until all that the members have has arrived.
 fn take_lines_back(node: &mut Node, id: AlbumId) {
     let album = node.engine.album(&id).filter(|_| step_of(node, &id) == Some(Step::Returning));
-    let Some(album) = album.filter(|album| node.my_role(album) > Role::None) else { return };
+    let Some(album) = album.filter(|album| node.is_listed_in(album)) else { return };
     let own_lines = quit_lines(album).filter(|line| Some(line.user) == node.user());
     let own_lines: Vec<_> = own_lines.map(|line| line.id).collect();
     let is_complete = !own_lines.is_empty()

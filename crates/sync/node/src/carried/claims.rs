@@ -3,7 +3,6 @@
 use std::collections::BTreeMap;
 
 use crate::space::{IfUnreadable, Space};
-use crdt::fact::Role;
 use crdt::id::{ActorId, AlbumId, HeaderHash};
 use crdt::{Album, FactId};
 use messages::Failure;
@@ -82,7 +81,7 @@ fn compare(node: &Snapshot, album: &Album) -> Option<Findings> {
     let mut has_compared = false;
 
     // A former member's copy of an album lacks all that was written since, and so disproves nothing.
-    for source in node.engine.all_albums().filter(|source| source.may(&me, Role::Viewer)) {
+    for source in node.engine.all_albums().filter(|source| source.lists(&me)) {
         let is_own_work = album.owner() == Some(me) && album.continues() == Some(source.id());
         let last = findings.get(&source.id());
 

@@ -7,7 +7,6 @@
 use std::collections::BTreeSet;
 
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash};
 
 use super::{Custody, HomePlace, Place, Verdict};
@@ -54,7 +53,7 @@ pub(super) fn cut_off_those_elsewhere(node: &Snapshot, album: &Album, homes: &mu
         let Some(old) = album.continues() else { return false };
 
         match node.engine.album(&old).filter(|_| node.followed(old) == album.id()) {
-            Some(archive) if archive.may(&home.user, Role::Viewer) => true,
+            Some(archive) if archive.lists(&home.user) => true,
             Some(archive) if archive.admission(&home.user).is_none() => false,
             // A removed member may have only looked, and without the archive anybody may. So it takes the home's own word.
             _ => !newcomers.contains(&(home.user, home.device)),

@@ -6,7 +6,6 @@
 use std::cell::OnceCell;
 use std::collections::{BTreeMap, BTreeSet};
 
-use crdt::fact::Role;
 use crdt::id::{PublicKey, UserId};
 use crdt::keys::user_id;
 use crdt::{Album, ImageView};
@@ -115,7 +114,7 @@ impl<'a> Losses<'a> {
                 machines.add_absent(member.user, 0);
             }
 
-            let is_member = member.role > Role::None && !quitters.contains(&member.user);
+            let is_member = member.is_listed() && !quitters.contains(&member.user);
             let devices = by_user.remove(&member.user).unwrap_or_default();
             if is_member && devices.is_empty() && member.user != me {
                 machines.add_absent(member.user, 0);

@@ -23,7 +23,6 @@ use std::path::Path;
 
 use crate::feature::Contents;
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{BlobHash, PublicKey, UserId};
 use engine::Copies;
 
@@ -154,7 +153,7 @@ impl<'a> Custody<'a> {
 /// members send a removed user no ops; a lie can only make photos seem less safe than they are.
 pub fn was_removed_from(node: &Snapshot, album: &Album) -> bool {
     let Some(me) = node.user() else { return false };
-    let album_says_so = album.role_of(&me) == Role::None && album.members().any(|member| member.user == me);
+    let album_says_so = album.is_former_member(&me);
     let vault_says_so =
         || node.handle.features.couriers().iter().any(|courier| courier.tells_of_removal(album.id()));
 

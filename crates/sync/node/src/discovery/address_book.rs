@@ -9,7 +9,6 @@ use std::net::SocketAddr;
 use std::sync::Arc;
 
 use crate::common::known_device::KNOWN_DEVICES;
-use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey};
 use crdt::keys::Certificate;
 use crdt::op::Op;
@@ -75,9 +74,10 @@ impl Node {
         for intro in ops.iter().filter_map(|op| op.header.intro).filter(|intro| !intro.is_root()) {
             let certificate = Certificate { root: intro.root, device: intro.device, sig: intro.cert };
             let (user, device) = (intro.user(), intro.device);
-            let is_members_device = self.engine.album(&album).is_some_and(|album| {
-                album.role_of(&user) > Role::None && !self.is_device_revoked(&user, &device)
-            });
+            let is_members_device = self
+                .engine
+                .album(&album)
+                .is_some_and(|album| album.lists(&user) && !self.is_device_revoked(&user, &device));
             let is_new = Some(device) != self.device() && !self.known_devices.contains_key(&device);
             if is_members_device && is_new {
                 if self.is_unknown_own_device(&certificate) && !self.wrote_before_joining(&album, &device) {

@@ -11,6 +11,7 @@ use crdt::fact::Role;
 use crdt::id::{AlbumId, InviteId, PublicKey, Signature, UserId};
 use crdt::keys::{Certificate, Domain, KeyPair, sealing_key, verify};
 use crypto_box::SecretKey;
+use engine::{MayNotAdmit, Members};
 use serde::{Deserialize, Serialize};
 
 use super::MessageError;
@@ -109,40 +110,30 @@ impl SignedInvite {
     }
 }
 
-/// The role that somebody needs to give others this role.
-pub fn role_needed_to_give(role: Role) -> Role {
-    match role {
-        Role::Viewer | Role::Contributor => Role::Curator,
-        _ => Role::Owner,
-    }
-}
-
-/// Checks against this device's copy of the album whether its user (`own_user`) may answer for an invite, which the
-/// device `inviter` has signed. `now` is in milliseconds since 1970. To let somebody in, ask `Snapshot::check_may_answer`.
+/// Checks whether a user (`own_user`) may answer for an invite, which the device `inviter` has signed. `now` is in milliseconds
+/// since 1970.
 pub fn check_may_answer(
     invite: &Invite,
     inviter: &Certificate,
-    album: &Album,
+    members: Members<'_>,
     own_user: &UserId,
     now: u64,
 ) -> Result<(), CannotAnswer> {
     // Nobody can be invited with these two roles. Such an invite is as useless as one into another album.
-    if invite.album != album.id() || matches!(invite.role, Role::None | Role::Owner) {
+    if invite.album != members.album().id() || matches!(invite.role, Role::None | Role::Owner) {
         return Err(CannotAnswer::OtherAlbum);
     }
     if now >= invite.until {
         return Err(CannotAnswer::Expired);
     }
-    let needed_role = role_needed_to_give(invite.role);
-    let is_revoked = album.revoked_devices().any(|revoked| revoked == (inviter.user(), inviter.device));
-    if is_revoked || album.role_of(&inviter.user()) < needed_role {
-        return Err(CannotAnswer::InviterMayNot);
-    }
-    if album.role_of(own_user) < needed_role { Err(CannotAnswer::AnswererMayNot) } else { Ok(()) }
+    members.check_invitation(inviter, own_user, invite.role).map_err(|who| match who {
+        MayNotAdmit::Inviter => CannotAnswer::InviterMayNot,
+        MayNotAdmit::Answerer => CannotAnswer::AnswererMayNot,
+    })
 }
 
 impl crate::run::Snapshot {
-    /// As [`check_may_answer`] for this home's user, with all that this computer has heard about the members, also if its copy lacks it.
+    /// As [`check_may_answer`], for this computer.
     pub(crate) fn check_may_answer(
         &self,
         invite: &Invite,
@@ -152,18 +143,15 @@ impl crate::run::Snapshot {
         let Some(own_user) = self.user().filter(|_| !self.engine.is_excluded_from(album.id())) else {
             return Err(CannotAnswer::AnswererMayNot);
         };
-        check_may_answer(invite, inviter, album, &own_user, crate::run::clock_ms())?;
+        check_may_answer(invite, inviter, self.engine.members(album), &own_user, crate::run::clock_ms())?;
 
-        let may_give =
-            |user: UserId| self.engine.role_with_news(album, &user) >= role_needed_to_give(invite.role);
-        if self.is_shut_out(album.id(), inviter) || !may_give(inviter.user()) {
-            return Err(CannotAnswer::InviterMayNot);
-        }
-        if may_give(own_user) { Ok(()) } else { Err(CannotAnswer::AnswererMayNot) }
+        // The engine hears of a revocation in another album only once that is on the disk.
+        if self.is_shut_out(album.id(), inviter) { Err(CannotAnswer::InviterMayNot) } else { Ok(()) }
     }
 }
 
 #[cfg(test)]
+#[allow(clippy::disallowed_methods, reason = "these albums have no news")]
 mod tests {
     use crdt::fact::Fact;
     use crdt::id::{AlbumSeed, Incarnation};
@@ -285,7 +273,13 @@ mod tests {
         let album = say(grant(&dora, Role::Curator));
         let by = |who: &Author| who.certificate.clone();
         let ask = |album: &Album, role, inviter: &Author, me: &Author| {
-            check_may_answer(&invite(album.id(), role), &by(inviter), album, &me.user(), 0)
+            check_may_answer(
+                &invite(album.id(), role),
+                &by(inviter),
+                Members::without_news(album),
+                &me.user(),
+                0,
+            )
         };
         assert_eq!(ask(&album, Role::Contributor, &carol, &dora), Ok(()));
         assert_eq!(ask(&album, Role::Viewer, &carol, &alice), Ok(()));
@@ -295,7 +289,9 @@ mod tests {
         assert_eq!(ask(&album, Role::Owner, &alice, &alice), Err(CannotAnswer::OtherAlbum));
         assert_eq!(ask(&album, Role::None, &alice, &alice), Err(CannotAnswer::OtherAlbum));
         let elsewhere = invite(AlbumId([9; 32]), Role::Viewer);
-        let answer = |invite: &Invite, now| check_may_answer(invite, &by(&alice), &album, &alice.user(), now);
+        let answer = |invite: &Invite, now| {
+            check_may_answer(invite, &by(&alice), Members::without_news(&album), &alice.user(), now)
+        };
         assert_eq!(answer(&elsewhere, 0), Err(CannotAnswer::OtherAlbum));
         let mine = invite(album.id(), Role::Viewer);
         assert_eq!(answer(&mine, mine.until - 1), Ok(()));

@@ -34,6 +34,12 @@ pub enum CodeError {
     },
 }
 
+/// A number for a code in the local network. Each computer may have a central server of its own, and two of these must not give out
+/// the same one. So it is drawn at random, below those for the internet.
+pub fn draw_local_number() -> u32 {
+    rand::Rng::gen_range(&mut rand::thread_rng(), 1_000..10_000)
+}
+
 /// Three words, with hyphens between, from random bytes.
 pub fn make_words(random: &[u8; RANDOM_BYTES]) -> String {
     central::words::spell(random, WORDS).replace(' ', "-")

@@ -2,8 +2,9 @@
 
 use crdt::Album;
 use crdt::fact::Role;
-use crdt::id::{InviteId, UserId};
+use crdt::id::{InviteId, PublicKey, UserId};
 use crdt::vault::Stated;
+use engine::Members;
 
 use super::invite::{CannotAnswer, Invite, check_may_answer};
 use super::{own_codes, seats};
@@ -28,13 +29,36 @@ pub struct InviteLink {
 
 impl InviteLink {
     /// By this people cancel it. It has more digits than the number of a code.
-    pub fn number(key: &crdt::id::PublicKey) -> u32 {
+    pub fn number(key: &PublicKey) -> u32 {
         1_000_000 + u32::from_le_bytes(key.0.as_chunks().0[0]) % 9_000_000
     }
 }
 
-/// All links that were made for an album.
+/// All links that were made for an album, as its copy has them. Nobody gets in by one of the [`distrusted_links`].
 pub fn links_of(album: &Album) -> Vec<InviteLink> {
+    #[expect(
+        clippy::disallowed_methods,
+        reason = "a member who has not heard the news still takes the link for open"
+    )]
+    let members = Members::without_news(album);
+    links_among(members)
+}
+
+/// The keys of the links that are open by the copy, and not by all that this computer has heard.
+pub fn distrusted_links(node: &Node, album: &Album) -> Vec<PublicKey> {
+    let open_keys = |links: Vec<InviteLink>| -> Vec<PublicKey> {
+        let open = links.into_iter().filter(|link| link.state == LinkState::Open);
+        open.map(|link| link.stated.fact.key).collect()
+    };
+    let trusted = open_keys(links_among(node.engine.members(album)));
+
+    let mut keys = open_keys(links_of(album));
+    keys.retain(|key| !trusted.contains(key));
+    keys
+}
+
+fn links_among(members: Members<'_>) -> Vec<InviteLink> {
+    let album = members.album();
     let links = album.invite_links().into_iter().map(|stated| {
         let (fact, author) = (stated.fact, &stated.author);
         let id = InviteId(fact.key.0.as_chunks().0[0]);
@@ -42,8 +66,8 @@ pub fn links_of(album: &Album) -> Vec<InviteLink> {
             Invite::new(id, (album.id(), fact.role), String::new(), fact.until).for_people(fact.seats.into());
         let users = seats::joined_users(album, &id, invite.uses);
         // A removed guest still has the link, and would read on by it.
-        let is_sound = stated.is_live && users.iter().all(|user| album.may(user, Role::Viewer));
-        let state = match check_may_answer(&invite, author, album, &author.user(), clock_ms()) {
+        let is_sound = stated.is_live && users.iter().all(|user| members.may(user, Role::Viewer));
+        let state = match check_may_answer(&invite, author, members, &author.user(), clock_ms()) {
             _ if users.len() >= usize::from(fact.seats) => LinkState::Used,
             Ok(()) if is_sound => LinkState::Open,
             Err(CannotAnswer::Expired) => LinkState::Expired,

@@ -4,7 +4,7 @@ use std::sync::Arc;
 
 use crate::ids::AlbumLabel;
 use crdt::Album;
-use crdt::fact::{Fact, Role};
+use crdt::fact::Fact;
 use crdt::id::{AlbumId, BlobHash};
 use crdt::op::Op;
 use engine::{Event, Shelf};
@@ -61,7 +61,7 @@ impl OneAlbum {
     /// Whether the request gets the same answer from this node as from one with all albums.
     pub(super) fn is_met_by(&self, node: &Snapshot) -> bool {
         let Ok(album) = node.album(self.label.as_deref()) else { return false };
-        if self.album_among(node, &node.left_out) != Some(album.id()) || node.my_role(album) == Role::None {
+        if self.album_among(node, &node.left_out) != Some(album.id()) || !node.is_listed_in(album) {
             return false;
         }
 

@@ -46,6 +46,7 @@ impl Stub {
             name: album.name().to_owned(),
             history_size: album.history_size(),
             last_op: album.hashes().last()?,
+            #[expect(clippy::disallowed_fields, reason = "a stub stands for the copy")]
             members: album.members().map(|member| (member.user, member.name, member.role)).collect(),
             revoked: album.revoked_devices().collect(),
             covered_photos: BoxIndex::of(node, album).likenesses().collect(),

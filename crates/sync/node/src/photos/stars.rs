@@ -4,7 +4,6 @@ use std::collections::{BTreeMap, HashMap};
 use std::sync::Arc;
 
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{BlobHash, UserId};
 
 use super::photo::add_rating;
@@ -62,5 +61,5 @@ impl StarsLeftBehind {
 /// The albums in which stars that are left behind still count: those in which the user can take them back.
 pub fn albums_with_own_stars(node: &Snapshot) -> impl Iterator<Item = &Album> {
     let entered = node.engine.albums().filter(|album| node.entered_albums.contains(&album.id()));
-    entered.filter(|album| node.my_role(album) >= Role::Viewer)
+    entered.filter(|album| node.is_listed_in(album))
 }

@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use crate::space::{IfUnreadable, Marks, Space};
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{AlbumId, BlobHash, UserId};
 use crdt::keys::user_id;
 use crdt::purge::PurgedUnasked;
@@ -71,7 +70,7 @@ impl<'a> HomeCopies<'a> {
             let user = known.certificate.user();
             let is_current = versions.get(device).is_some_and(|version| version != program_versions::UNTOLD);
 
-            if is_current && album.may(&user, Role::Viewer) && !album.device_revoked(&user, device) {
+            if is_current && album.lists(&user) && !album.device_revoked(&user, device) {
                 confirming.insert(user);
             }
         }
@@ -220,7 +219,7 @@ pub fn owed_if_purged(
 /// Whether a user is still a member, and all computers from which they have written to the album are known to set purged photos
 /// aside. Blocks.
 pub fn is_known_to_set_aside(node: &Snapshot, album: &Album, adder: UserId) -> bool {
-    if !album.may(&adder, Role::Viewer) {
+    if !album.lists(&adder) {
         return false;
     }
 

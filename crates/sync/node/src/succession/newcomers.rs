@@ -1,7 +1,6 @@
 //! Has a newcomer's device say that it uses a successor. Until then the other newcomers do not count its copies (`custody`).
 
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::succession::{Statement, Step};
 use engine::Shelf;
 
@@ -15,7 +14,7 @@ pub(super) fn due_step(node: &Snapshot, album: &Album) -> Option<Step> {
     let author = &node.engine.me()?.author;
     let me = author.user();
 
-    let may_write = album.is_ready() && album.may(&me, Role::Viewer) && !has_quit(node, &id);
+    let may_write = album.is_ready() && album.lists(&me) && !has_quit(node, &id);
     if !may_write || album.followers().contains_key(&me) {
         return None;
     }

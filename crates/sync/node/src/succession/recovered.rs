@@ -1,6 +1,5 @@
 //! A vault gives back an album and its successors side by side. This leaves one of them in view.
 
-use crdt::fact::Role;
 use crdt::id::AlbumId;
 use engine::Shelf;
 use messages::Failure;
@@ -40,9 +39,8 @@ fn offered_instead_of(node: &Node, id: AlbumId) -> Option<AlbumId> {
     let has_used = album
         .certificates()
         .any(|writer| Some(writer.user()) == node.user() && Some(writer.device) != node.device());
-    let is_offered = old.offers().iter().any(|offer| offer.next == id)
-        && node.my_role(old) > Role::None
-        && !old.is_deleted();
+    let is_offered =
+        old.offers().iter().any(|offer| offer.next == id) && node.is_listed_in(old) && !old.is_deleted();
 
     (is_offered && !has_used && in_use != id).then_some(in_use)
 }

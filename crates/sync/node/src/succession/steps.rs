@@ -81,11 +81,7 @@ pub fn take_steps(node: &mut Node) -> Vec<Durable> {
         return Vec::new();
     };
     let albums = node.engine.albums().filter(|album| takes_part(node, album) && !has_quit(node, &album.id()));
-    let steps_in = |album: &Album| {
-        let mut steps = following.steps_in(album, &node.engine.proved_successors(album.id()), clock_ms());
-        steps.retain(|step| !follows_removed_heir(node, album, step));
-        steps
-    };
+    let steps_in = |album: &Album| node.engine.succession_steps(&following, album, clock_ms());
     let mut steps: Vec<Step> = albums.flat_map(steps_in).collect();
     drop(following);
     steps.extend(node.engine.all_albums().filter_map(|album| newcomers::due_step(node, album)));
@@ -106,14 +102,6 @@ pub fn take_steps(node: &mut Node) -> Vec<Durable> {
         }
     }
     writes
-}
-
-/// `Following` reads only the copy of the old album, which may still have an heir of whose removal this computer has heard.
-fn follows_removed_heir(node: &Snapshot, old: &Album, step: &Step) -> bool {
-    let Step::Write { album, .. } = step else { return false };
-    let successor = node.engine.album(album).filter(|album| album.continues() == Some(old.id()));
-
-    successor.and_then(Album::owner).is_some_and(|heir| node.is_removed_by_news(old, heir))
 }
 
 /// Whether an album continues another, or may be continued by what this computer has heard.

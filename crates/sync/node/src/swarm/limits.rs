@@ -33,10 +33,10 @@ pub fn require_room_for_album(node: &Node, album: Option<AlbumId>) -> Result<(),
 
 /// Fails with `too_large` if the album has no room for this user under this name, or with `None` for anybody new.
 pub fn require_room_for_member(album: &Album, newcomer: Option<(UserId, &str)>) -> Result<(), Failure> {
-    if newcomer.is_some_and(|(user, _)| album.role_of(&user) > Role::None) {
+    if newcomer.is_some_and(|(user, _)| album.lists(&user)) {
         return Ok(());
     }
-    let members = album.members().filter(|member| member.role > Role::None).map(|member| member.name);
+    let members = album.members().filter(|member| member.is_listed()).map(|member| member.name);
     let names: Vec<String> = members.chain([newcomer.map_or("", |(_, name)| name).to_owned()]).collect();
     let name_bytes = |name: &String| serde_json::to_string(name).map_or(0, |json| json.len());
     let list_bytes = HEAD_BYTES + names.iter().map(|name| ENTRY_BYTES + name_bytes(name)).sum::<usize>();

@@ -13,7 +13,6 @@ mod on_demand;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::atomic::{AtomicBool, Ordering};
 
-use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use engine::Standing;
 use engine::limits::PLAN_MS;
@@ -127,7 +126,7 @@ fn sort_devices(node: &mut Node) -> Vec<PublicKey> {
         let has_arrived = central::has_arrived(Some(album), node.user().as_ref());
         let expected = if has_arrived { Vec::new() } else { node.gate.expected_devices(&album.id()) };
         let may_have = |(device, user): &&(PublicKey, UserId)| {
-            album.role_of(user) > Role::None || expected.binary_search(device).is_ok()
+            album.lists(user) || expected.binary_search(device).is_ok()
         };
         by_album.insert(album.id(), devices.iter().filter(may_have).copied().collect::<Vec<_>>());
     }
@@ -148,7 +147,7 @@ fn sort_devices(node: &mut Node) -> Vec<PublicKey> {
 fn introduce(node: &mut Node, id: AlbumId) {
     let Some(album) = node.engine.album(&id).filter(|_| node.engine.me().is_some()) else { return };
     let is_up_to_date = || node.engine.standing(&id).iter().any(|(_, standing)| *standing == Standing::Equal);
-    if node.swarm.introduced.contains(&id) || node.my_role(album) == Role::None || !is_up_to_date() {
+    if node.swarm.introduced.contains(&id) || !node.is_listed_in(album) || !is_up_to_date() {
         return;
     }
     node.swarm.introduced.insert(id);
@@ -161,7 +160,7 @@ fn introduce_without_common_central(node: &mut Node) {
         return;
     }
 
-    let is_guest = |album: &&crdt::Album| node.my_role(album) > Role::None && album.owner() != node.user();
+    let is_guest = |album: &&crdt::Album| node.is_listed_in(album) && album.owner() != node.user();
     let albums: Vec<AlbumId> = node.engine.albums().filter(is_guest).map(crdt::Album::id).collect();
     for album in albums {
         if node.swarm.introduced.insert(album) {

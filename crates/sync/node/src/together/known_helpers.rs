@@ -64,7 +64,7 @@ impl Node {
         let Some(replica) = self.engine.album(album) else { return Vec::new() };
         let may_help = |device: &&PublicKey| {
             let user = self.user_of_device(device);
-            let is_member = user.is_some_and(|user| replica.role_of(&user) > Role::None);
+            let is_member = user.is_some_and(|user| self.engine.members(replica).may(&user, Role::Viewer));
             let has_lied = self.known_helpers.false_helpers.contains(device);
             is_member && self.gate.may_read(device, album) && !has_lied
         };

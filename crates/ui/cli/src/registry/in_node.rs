@@ -5,6 +5,7 @@
 
 use albums_commands::albums::create_album::CreateAlbum;
 use commands_core::command::Command;
+use commands_core::common::absent_albums;
 use history_commands::history::last_change::settle_undo;
 use history_commands::history::undo::Undo;
 use members_commands::people::join::Join;
@@ -199,7 +200,8 @@ async fn check_and_run(
     let result = match request.get::<InAllAlbums>().cloned() {
         Some(change) => {
             let work = change.run_with(request.agreed.clone(), carry_out_for_page, node, progress_sender);
-            on_behalf_of(request, Box::pin(work)).await
+            let result = on_behalf_of(request, Box::pin(work)).await;
+            Box::pin(with_absent_albums(result, node)).await
         }
         None => {
             let asker = request.clone();
@@ -246,6 +248,15 @@ async fn check_and_run(
 
     match failure {
         Some(failure) => Err(reply.attached_to(failure)),
+        None => Ok(reply),
+    }
+}
+
+/// A change of all albums is not complete while this computer lacks one of them.
+async fn with_absent_albums(result: Result<Reply>, node: &Handle) -> Result<Reply> {
+    let reply = result?;
+    match absent_albums::shortfall_of_change(node, "nothing is changed there").await? {
+        Some(shortfall) => Err(reply.attached_to(shortfall)),
         None => Ok(reply),
     }
 }

@@ -5,6 +5,7 @@
 //! Who has a code and who answers it exchange four messages: the first two make a key from the code's words, the third
 //! claims the membership or the device, and the fourth is the answer.
 
+#![allow(clippy::disallowed_fields, reason = "the tests look at what a copy says")]
 #![allow(clippy::unwrap_used, reason = "tests")]
 
 mod guests;

@@ -220,7 +220,7 @@ impl<'a> AlbumTrash<'a> {
         let times = arrival_times(node.db(), self.album.id(), removals.iter().map(|op| op.hex()).collect());
 
         let numbers = if views.is_empty() { BTreeMap::new() } else { node.command_numbers(self.album.id()) };
-        let member_count = self.album.roles().len();
+        let member_count = self.album.listed_users().len();
 
         let mut lines = Vec::new();
         for view in views {

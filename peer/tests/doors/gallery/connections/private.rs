@@ -90,6 +90,7 @@ fn uploads_removals_purges_and_kills_in_any_order_leave_no_copy_and_lose_no_phot
         (kept(&world, &phone) == must_be_kept).then_some(())
     });
     assert!(album.values().any(|state| *state == InAlbum::Purged), "seed {seed} purges nothing");
+    alice.ok(&["fsck"]);
 }
 
 #[test]

@@ -93,7 +93,7 @@ impl EnteredAlbum {
     pub fn read(node: &Node, id: AlbumId) -> Result<Self> {
         let album = node.album(Some(&id.hex()))?;
         let owner = album.owner().map(|owner| node.name_of(&owner));
-        let members = album.members().filter(|member| member.role > Role::None);
+        let members = album.members().filter(|member| member.is_listed());
         let photos = Photos::of_album(node, album).count();
         let role = if was_removed_from(node, album) { Role::None } else { rights::shown_role(node, album) };
         Ok(Self {
@@ -114,7 +114,7 @@ impl EnteredAlbum {
 /// Whether so much of the album's history is here that it gives this user a role; the genesis is its first edit. If it
 /// says that they were removed, the answer is `false` too: the news that they were let in again may be on its way.
 pub fn knows_own_role(node: &Node, album: &Album) -> bool {
-    album.has_genesis() && node.my_role(album) > Role::None
+    album.has_genesis() && node.is_listed_in(album)
 }
 
 /// Looks for the album's members until its history gives this user a role, and makes it the current album. `name` is the

@@ -6,7 +6,7 @@
 use crdt::succession::Offer;
 use node::space::{IfUnreadable, Marks, Space};
 
-use super::succession_notes::{is_former_member, leaves_me_out, note, open_offers};
+use super::succession_notes::{leaves_me_out, note, open_offers};
 use super::succession_texts::{SuccessionKind, SuccessionNote};
 use commands_core::prelude::*;
 
@@ -31,7 +31,7 @@ enum Reason {
 }
 
 fn reason_against(node: &Snapshot, old: &Album, heir: UserId) -> Option<Reason> {
-    if is_former_member(old, heir) {
+    if old.is_former_member(&heir) {
         return Some(Reason::Removed);
     }
 
@@ -53,7 +53,7 @@ fn find<'a>(node: &'a Snapshot, album: &'a Album) -> Option<Doubt<'a>> {
         let heir = successor.owner()?;
         successor = old;
 
-        let is_fellow_member = node.user() != Some(heir) && album.may(&heir, Role::Viewer);
+        let is_fellow_member = node.user() != Some(heir) && album.lists(&heir);
         let Some(reason) = reason_against(node, old, heir).filter(|_| is_fellow_member) else { continue };
 
         if !STAYING.has(node.db(), &staying_key(album, heir)) {

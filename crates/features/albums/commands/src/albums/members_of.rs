@@ -47,11 +47,10 @@ pub(super) fn other_members(node: &Node, label: &str) -> Result<Vec<(UserId, Str
     rights::require_role_even_if_deleted(node, album, Role::Viewer)?;
 
     let mut members = Vec::new();
-    for member in album.members() {
-        let user = member.user;
-        if member.role > Role::None && Some(user) != node.user() && !node.is_paused(album.id(), user) {
+    for (user, role) in node.engine.members(album).roles() {
+        if Some(user) != node.user() {
             let name = album.name_of(&user).unwrap_or_else(|| node.name_of(&user));
-            members.push((user, name, member.role.min(Role::Contributor)));
+            members.push((user, name, role.min(Role::Contributor)));
         }
     }
 

@@ -42,7 +42,7 @@ pub fn open_offers(node: &Snapshot) -> Vec<(&Album, Offer)> {
 pub fn leaves_me_out(node: &Snapshot, offer: &Offer) -> bool {
     let mut listed = node::account::returning::offered::albums(node).chain(&node.central.listed_albums);
     let is_let_in = listed.any(|listed| listed.album == offer.next)
-        || node.engine.album(&offer.next).is_some_and(|album| node.my_role(album) > Role::None);
+        || node.engine.album(&offer.next).is_some_and(|album| node.is_listed_in(album));
 
     !is_let_in && node.user().is_some_and(|me| offer.without.contains(&me))
 }
@@ -90,7 +90,7 @@ fn of_offer(node: &Snapshot, old: &Album, offer: &Offer) -> SuccessionNote {
     let in_use = node.engine.album(&node.followed(old.id())).unwrap_or(old);
     let (heir, name) = (node.name_of(&offer.by), old.name());
     let (followers, elsewhere) = count_followers(node, old, offer);
-    let members = old.roles().len() as u64;
+    let members = old.listed_users().len() as u64;
 
     let went = match elsewhere {
         0 => format!("{followers} of {members} members went along"),
@@ -164,10 +164,10 @@ fn of_namesakes(node: &Snapshot) -> Vec<SuccessionNote> {
     for listed in invitations.into_values() {
         // After a succession only the archive knows of the removal, and the heir may have let them in again.
         let has_lost_them =
-            |album: &&Album| album.name() == listed.name && is_former_member(album, listed.owner_id);
+            |album: &&Album| album.name() == listed.name && album.is_former_member(&listed.owner_id);
         let knowing = node.engine.albums_and_archives().filter(has_lost_them);
         let mut in_use = knowing.filter_map(|album| node.engine.album(&node.followed(album.id())));
-        let Some(album) = in_use.find(|album| !album.may(&listed.owner_id, Role::Viewer)) else { continue };
+        let Some(album) = in_use.find(|album| !album.lists(&listed.owner_id)) else { continue };
 
         let (user, name) = (node.name_of(&listed.owner_id), &listed.name);
         let text = format!("{user} is no longer a member of {name}, and has another album of that name");
@@ -178,21 +178,16 @@ fn of_namesakes(node: &Snapshot) -> Vec<SuccessionNote> {
     notes
 }
 
-/// Whether a user has quit the album or was removed from it.
-pub(super) fn is_former_member(album: &Album, user: UserId) -> bool {
-    album.role_of(&user) == Role::None && album.members().any(|member| member.user == user)
-}
-
-/// The same for an album together with those that it continues. Whoever is removed from a successor stays a member of the old album,
+/// Whether a user has quit an album or was removed from it, or from one that it continues. Whoever is removed from a successor stays a member of the old album,
 /// and could continue that.
 pub fn has_lost_member(node: &Snapshot, in_use: AlbumId, user: UserId) -> bool {
     let Some(album) = node.engine.album(&in_use) else { return false };
-    if album.may(&user, Role::Viewer) {
-        return node.is_removed_by_news(album, user);
+    if album.lists(&user) {
+        return node.engine.members(album).is_removed_by_news(&user);
     }
 
     let earlier = node.predecessors_of(in_use).into_iter().filter_map(|id| node.engine.album(&id));
-    earlier.chain([album]).any(|album| is_former_member(album, user))
+    earlier.chain([album]).any(|album| album.is_former_member(&user))
 }
 
 fn of_hand_over(node: &Snapshot, album: &Album) -> Option<SuccessionNote> {
@@ -260,7 +255,7 @@ fn of_late_members(node: &Snapshot, album: &Album) -> Vec<SuccessionNote> {
 fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<SuccessionNote> {
     let me = node.user()?;
     let is_heir = album.owner() == Some(me) && album.continues() == Some(archive.id());
-    let concerns_me = |adder: UserId| adder == me || (is_heir && album.may(&adder, Role::Viewer));
+    let concerns_me = |adder: UserId| adder == me || (is_heir && album.lists(&adder));
 
     let missing = archive.entry_refs().filter(|entry| !album.names_blob(&entry.file()));
     let mut files: BTreeSet<BlobHash> =
@@ -351,7 +346,7 @@ pub fn of_purges_behind(node: &Snapshot, album: &Album) -> Option<SuccessionNote
     listed.sort();
     let text = format!("purged in the old album, but still in {place}: {}", human::list_names(&listed, 3));
 
-    let may_write = album.may(&me, Role::Contributor) && !node::custody::was_removed_from(node, album);
+    let may_write = node.my_role(album) >= Role::Contributor && !node::custody::was_removed_from(node, album);
     let mut plans = album.plan_purges(&me, &files);
     plans.retain(|plan| plan.is_allowed && may_write);
     let fix = match plans.iter().filter_map(|plan| names.get(&plan.file)).min() {

@@ -225,7 +225,8 @@ impl Plan {
         for file in self.views.iter().map(|view| view.image.hash) {
             // Another member's stars are about the file that they have seen.
             let goes_along = |user: &UserId| {
-                let is_in_both = from.may(user, Role::Viewer) && to.may(user, Role::Viewer);
+                let is_in_both =
+                    [from, to].iter().all(|album| node.engine.members(album).may(user, Role::Viewer));
                 Some(*user) == node.user() || (is_in_both && !terms.twins.has(&file))
             };
             raters.extend(from.ratings(&file).map(|(user, _)| user).filter(|user| !goes_along(user)));
@@ -246,7 +247,7 @@ impl Plan {
         CopiedImages {
             could_be_chapter: !self.is_move
                 && to.image_count() == 0
-                && from.roles().keys().eq(to.roles().keys()),
+                && from.listed_users() == to.listed_users(),
             stars_left,
             comments_left: count_if(others_comments, terms.comments != WhoseComments::All),
             comments_quoted: count_if(others_comments, terms.comments == WhoseComments::All),

@@ -104,10 +104,10 @@ impl Command for GetMetadata {
             let mut images = selected.take_entries(node, album);
             images.iter_mut().for_each(|image| describe(node, album, image));
             let me = node.user();
-            let members = album.members().filter(|member| member.role > Role::None);
+            let members = album.members().filter(|member| member.is_listed());
             let members = members.map(|member| MemberEntry {
                 user: node.name_of(&member.user),
-                role: member.role.to_string(),
+                role: rights::known_role(node, album, member.user).to_string(),
                 online: Some(member.user) == me || node.engine.is_online(&album.id(), &member.user),
             });
             let owner = album.owner().map(|owner| node.name_of(&owner));

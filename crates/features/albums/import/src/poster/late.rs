@@ -34,7 +34,8 @@ struct Job {
 impl Job {
     fn new(engine: &Engine, album: &Album, image: &Image) -> Option<Job> {
         let kind = UndecodedMedia::from_mime(&image.shape.as_ref()?.media)?;
-        let may_write = album.may(&engine.me()?.author.user(), Role::Contributor) && !album.is_deleted();
+        let may_write =
+            engine.members(album).may(&engine.me()?.author.user(), Role::Contributor) && !album.is_deleted();
         let job = Job { album: album.id(), file: image.hash, kind };
         (may_write && image.lacks_preview() && engine.is_here(&image.hash)).then_some(job)
     }

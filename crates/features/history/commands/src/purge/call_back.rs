@@ -75,8 +75,9 @@ pub(crate) fn require_right_and_time(node: &Snapshot, album: &Album, purges: &[P
         let message = format!("{}, and the time to call that back is over", what(purge));
         return Err(Failure::new(Code::NotFound, message, Recoverable::hint_for_purged(node, &purge.file)));
     }
-    let is_allowed =
-        |purge: &Purge| node.user().is_some_and(|me| me == purge.user || album.may(&me, Role::Curator));
+    let is_allowed = |purge: &Purge| {
+        node.user().is_some_and(|me| me == purge.user || node.my_role(album) >= Role::Curator)
+    };
     let Some(purge) = purges.iter().find(|purge| !is_allowed(purge)) else { return Ok(()) };
     let message = format!("{}: only they and curators can call that back", what(purge));
     Err(Failure::new(Code::Denied, message, rights::whom_to_ask(node, album, &[purge.user])))

@@ -264,7 +264,7 @@ pub(super) fn device_states(node: &Snapshot, album: &Album, ops: &BTreeSet<Heade
         Some(Progress::Deleted) => "deleted",
     };
     let mut states = Vec::new();
-    for member in album.members().filter(|member| member.role > Role::None) {
+    for member in album.members().filter(|member| member.is_listed()) {
         let unconfirmed = DeviceState {
             user: node.name_of(&member.user),
             device: None,

@@ -375,7 +375,7 @@ fn library_name(node: &Handle, place: &Place) -> String {
 /// A vault still has an album that was deleted, quit or continued, but nobody expects its photos back.
 fn is_kept(node: &Snapshot, album: &Album) -> bool {
     let is_in_use = node.engine.shelf(&album.id()).is_none();
-    is_in_use && album.has_genesis() && !album.is_deleted() && node.my_role(album) > Role::None
+    is_in_use && album.has_genesis() && !album.is_deleted() && node.is_listed_in(album)
 }
 
 /// Enters the album with the most photos, so that the next command has something to show.

@@ -72,7 +72,7 @@ fn revoked_count_of(node: &Snapshot, name: &str) -> usize {
 
 fn is_in_some_album(node: &Snapshot, name: &str) -> bool {
     let mut members = node.engine.albums().flat_map(|album| album.members());
-    members.any(|member| member.role > Role::None && node.name_of(&member.user) == name)
+    members.any(|member| member.is_listed() && node.name_of(&member.user) == name)
 }
 
 /// The people whom the revocation of this device has left out, and who have not revoked anything since. Blocks.
@@ -127,7 +127,7 @@ impl LostComputer {
 /// The devices of members that are known to be on the same computer as a revoked one, and are not revoked.
 fn accounts_left_with(node: &Snapshot, revoked: &PublicKey) -> Vec<(UserId, PublicKey)> {
     let computer = LostComputer::of(node, revoked);
-    let is_member = |user: &UserId| node.engine.albums().any(|album| album.role_of(user) > Role::None);
+    let is_member = |user: &UserId| node.engine.albums().any(|album| album.lists(user));
 
     let devices = node.known_devices.iter().map(|(device, known)| (known.certificate.user(), *device));
     let is_left = |(user, device): &(UserId, PublicKey)| {

@@ -61,6 +61,7 @@ impl Command for AddUser {
         let is_role_given = self.role.is_some();
         let write_grant = move |node: &mut Node| {
             let (name, album) = (self.user, node.album(call.album.as_deref())?);
+            #[expect(clippy::disallowed_methods, reason = "the change has to undo what the copy says")]
             let (id, old_role) = (album.id(), album.role_of(&user));
             let is_owner = node.my_role(album) == Role::Owner;
             // Refuses a name that this machine knows with another key.

@@ -84,9 +84,9 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
     }
     let mut members: Vec<_> = album
         .members()
-        .map(|member| crdt::MemberView { role: rights::known_role(node, album, member.user), ..member })
-        .filter(|member| member.role > Role::None && !node.is_paused(album.id(), member.user))
-        .map(|member| {
+        .map(|member| (rights::known_role(node, album, member.user), member))
+        .filter(|(role, member)| *role > Role::None && !node.is_paused(album.id(), member.user))
+        .map(|(role, member)| {
             let is_owner = Some(member.user) == owner;
             // There is no admission for somebody who was only given a role, and never let in.
             let (admitted_by, admitted_at) = album.admission(&member.user).unzip();
@@ -94,7 +94,7 @@ fn list_members(node: &Snapshot, label: Option<&str>) -> Result<MemberList> {
             let entry = Member {
                 user: node.name_of(&member.user),
                 user_id: member.user.into(),
-                role: member.role.to_string(),
+                role: role.to_string(),
                 verified: verified.contains(&member.user),
                 online: Some(member.user) == me || node.engine.is_online(&album.id(), &member.user),
                 added_by: admitted_by.filter(|_| !is_owner).map(|admitted_by| node.name_of(&admitted_by)),

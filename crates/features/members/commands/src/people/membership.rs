@@ -196,6 +196,7 @@ pub(super) async fn change_role_of(
 
     let write_change = move |node: &mut Node| {
         let name = album_here(node, id)?.name_of(&user).unwrap_or_else(|| node.name_of(&user));
+        #[expect(clippy::disallowed_methods, reason = "the change has to undo what the copy says")]
         let was = album_here(node, id)?.role_of(&user);
         RoleChange::write_over(node, id, user, name, (was, role), clock_ms())
     };

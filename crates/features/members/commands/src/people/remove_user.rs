@@ -148,7 +148,7 @@ fn after_removals(failure: Failure, done: &[FurtherRemoval]) -> Failure {
 impl OtherAlbums {
     fn with_member(node: &Snapshot, user: UserId) -> OtherAlbums {
         let mut others = OtherAlbums::default();
-        for album in albums_in_use(node).into_iter().filter(|album| album.may(&user, Role::Viewer)) {
+        for album in albums_in_use(node).into_iter().filter(|album| album.lists(&user)) {
             match may_remove(node, album, user) {
                 Ok(()) => others.still_in.push(album.name().to_owned()),
                 Err(_) => others.needs_higher_role.push(album.name().to_owned()),

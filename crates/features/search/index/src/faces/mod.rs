@@ -138,8 +138,7 @@ pub fn model(handle: &Handle) -> &Model {
 /// Where faces are forbidden, this turns them off. So they stay off when they are allowed again.
 pub async fn consent(handle: &Handle, id: AlbumId) -> Result<FaceConsent, Failure> {
     let is_allowed = move |node: &mut Node| {
-        let allows =
-            |album: &crdt::Album| !album.forbids_faces() && node.my_role(album) != crdt::fact::Role::None;
+        let allows = |album: &crdt::Album| !album.forbids_faces() && node.is_listed_in(album);
         node.engine.album(&id).is_some_and(allows) && !node::common::has_quit(node, &id)
     };
     if !handle.with(is_allowed).await? {

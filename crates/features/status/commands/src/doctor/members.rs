@@ -36,7 +36,7 @@ pub(super) fn member_routes(node: &mut Node) -> Vec<MemberRoute> {
         .engine
         .albums()
         .flat_map(|album| album.members())
-        .filter(|member| member.role > Role::None && Some(member.user) != me)
+        .filter(|member| member.is_listed() && Some(member.user) != me)
         .map(|member| member.user)
         .collect();
     let refusals = node.refused_from();

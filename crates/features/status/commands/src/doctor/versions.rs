@@ -12,8 +12,7 @@ pub(super) fn checks(node: &Snapshot) -> Vec<PassedCheck> {
         let Some(known) = node.known_devices.get(&device) else { continue };
         let user = known.certificate.user();
 
-        let is_member =
-            |album: &Album| album.role_of(&user) > Role::None && !album.device_revoked(&user, &device);
+        let is_member = |album: &Album| album.lists(&user) && !album.device_revoked(&user, &device);
         if version != OWN && node.engine.albums().any(is_member) {
             users_by_version.entry(version).or_default().insert(node.name_of(&user));
         }

@@ -78,8 +78,7 @@ pub(super) fn other_devices(node: &Snapshot, album: &Album) -> Vec<PublicKey> {
     let mut devices = Vec::new();
     for (device, known) in &node.known_devices {
         let user = known.certificate.user();
-        let is_members =
-            album.role_of(&user) > Role::None && !node.is_shut_out(album.id(), &known.certificate);
+        let is_members = album.lists(&user) && !node.is_shut_out(album.id(), &known.certificate);
         if is_members && Some(*device) != node.device() {
             devices.push(*device);
         }

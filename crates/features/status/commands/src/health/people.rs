@@ -24,7 +24,7 @@ pub(crate) async fn wait_for_links(node: &Handle) -> Result<()> {
             node::custody::is_housemate(node, &user) && node.engine.linked().all(|(_, linked)| linked != user)
         };
         let mut members = node.engine.albums().flat_map(Album::members);
-        members.any(|member| member.role > Role::None && is_awaited(member.user))
+        members.any(|member| member.is_listed() && is_awaited(member.user))
     };
 
     let deadline = tokio::time::Instant::now() + LINK_WAIT;

@@ -66,14 +66,11 @@ impl Snapshot {
 
     /// What a linked device of this user is to hear. Members get the other removals with the album's ops.
     fn subjects_for(&self, user: UserId) -> BTreeSet<Subject> {
-        let is_member_of = |album: &AlbumId| {
-            let has_role = self.engine.album(album).is_some_and(|album| album.role_of(&user) > Role::None);
-            has_role && !self.is_paused(*album, user)
+        let is_member_of = |id: &AlbumId| {
+            self.engine.album(id).is_some_and(|album| self.engine.members(album).may(&user, Role::Viewer))
         };
         let shares_album_with = |other: &UserId| {
-            self.engine
-                .all_albums()
-                .any(|album| album.role_of(other) > Role::None && is_member_of(&album.id()))
+            self.engine.all_albums().any(|album| album.lists(other) && is_member_of(&album.id()))
         };
 
         let revoked = self.shut_out.revocations.devices().map(|(user, device)| Subject::Device(user, device));
@@ -157,7 +154,7 @@ impl Node {
         let knows_sender = |album: &&crdt::Album| sender.is_some_and(|sender| album.was_named(&sender));
         let Some(album) = self.engine.album(&id).filter(knows_sender) else { return Verdict::Taken };
 
-        if album.role_of(&user) == Role::None || self.is_paused(id, user) {
+        if !self.engine.members(album).may(&user, Role::Viewer) {
             Verdict::Taken
         } else if is_op_here {
             Verdict::Outdated

@@ -25,7 +25,6 @@ pub use revocations::OWN_REVOCATIONS;
 use std::collections::{BTreeMap, BTreeSet};
 use std::sync::Arc;
 
-use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use crdt::keys::Certificate;
 use crdt::member_ops::MemberOp;
@@ -89,11 +88,6 @@ impl Snapshot {
     /// Whether a member is said to be removed from an album whose copy here still has them.
     pub fn is_paused(&self, album: AlbumId, user: UserId) -> bool {
         self.engine.exclusions().members.contains(&(album, user))
-    }
-
-    /// Whether this computer has heard of the removal of a user who is still a member in its copy of the album.
-    pub fn is_removed_by_news(&self, album: &crdt::Album, user: UserId) -> bool {
-        album.may(&user, Role::Viewer) && self.engine.role_with_news(album, &user) == Role::None
     }
 
     /// Whether a device gets nothing of an album, whatever role its user has in the copy here.

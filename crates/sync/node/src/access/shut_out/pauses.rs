@@ -5,7 +5,6 @@ use std::collections::BTreeSet;
 use std::sync::Arc;
 
 use crate::space::{IfUnreadable, Space};
-use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
 use engine::{NewsRecord, NewsToStore, Pause};
 use store::Write;
@@ -80,7 +79,7 @@ impl Node {
         }
 
         for id in before.iter().filter(|album| !self.was_told_of_removal(**album)).collect::<Vec<_>>() {
-            let Some(album) = self.engine.album(id).filter(|album| self.my_role(album) > Role::None) else {
+            let Some(album) = self.engine.album(id).filter(|album| self.is_listed_in(album)) else {
                 continue;
             };
             let owner = album.owner().map(|owner| self.name_of(&owner)).unwrap_or_default();

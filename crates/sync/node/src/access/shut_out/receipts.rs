@@ -10,7 +10,6 @@ use std::sync::Arc;
 
 use crate::space::{IfUnreadable, Space};
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey, UserId};
 use engine::{RemovalEffect, Standing};
 use serde::{Deserialize, Serialize};
@@ -64,7 +63,7 @@ impl Subject {
     fn is_recorded_in(self, album: &Album) -> bool {
         match self {
             Subject::Device(user, device) => album.device_revoked(&user, &device),
-            Subject::Member(id, user) => album.id() == id && album.role_of(&user) == Role::None,
+            Subject::Member(id, user) => album.id() == id && !album.lists(&user),
         }
     }
 }
@@ -81,13 +80,13 @@ impl Snapshot {
     /// The members who could still send something to the subject, in the albums that `is_counted` chooses.
     fn members_to_hear(&self, subject: Subject, is_counted: impl Fn(AlbumId) -> bool) -> BTreeSet<UserId> {
         let is_concerned = |album: &&Album| match subject {
-            Subject::Device(user, _) => album.role_of(&user) > Role::None,
+            Subject::Device(user, _) => album.lists(&user),
             Subject::Member(id, _) => album.id() == id,
         };
 
         let mut members = BTreeSet::new();
         for album in self.albums_about(subject).filter(is_concerned).filter(|album| is_counted(album.id())) {
-            members.extend(album.roles().into_keys().filter(|user| !self.is_paused(album.id(), *user)));
+            members.extend(self.engine.members(album).roles().into_keys());
         }
         members
     }
@@ -118,8 +117,8 @@ impl Snapshot {
         let mut devices = BTreeSet::new();
         for album in self.albums_about(subject).filter(|album| subject.is_recorded_in(album)) {
             let standings = self.engine.standing(&album.id()).into_iter();
-            devices
-                .extend(standings.filter(|(_, standing)| *standing == Standing::Equal).map(|(peer, _)| peer));
+            let equal = standings.filter(|(_, standing)| *standing == Standing::Equal).map(|(peer, _)| peer);
+            devices.extend(equal.filter(|device| !self.has_only_looked(album, subject, device)));
 
             if let Subject::Member(_, user) = subject
                 && let Some((removal, _)) = album.removal_of(&user)
@@ -128,6 +127,16 @@ impl Snapshot {
             }
         }
         devices
+    }
+
+    /// Somebody whom an heir has left out without a hand-over is removed nowhere. So a computer goes on sending to them until it
+    /// follows, although it may have fetched the successor to show it.
+    fn has_only_looked(&self, successor: &Album, subject: Subject, device: &PublicKey) -> bool {
+        let is_left_out = matches!(subject, Subject::Member(_, user) if successor.lowered(&user).is_none());
+        let has_followed = |user: UserId| successor.followers().get(&user) == Some(&successor.id());
+
+        let user = self.known_devices.get(device).map(|known| known.certificate.user());
+        is_left_out && !user.is_some_and(has_followed)
     }
 
     /// One entry for each removal and revocation that was typed here lately, and still holds.

@@ -56,7 +56,7 @@ impl Recipients {
 
     /// Adds the members of an album for whom `gets_photos` holds.
     pub fn add_members(&mut self, album: &Album, gets_photos: impl Fn(UserId) -> bool) {
-        for user in album.roles().into_keys().filter(|user| gets_photos(*user)) {
+        for user in album.listed_users().into_iter().filter(|user| gets_photos(*user)) {
             let name = album.name_of(&user).unwrap_or_default();
             self.members.entry(name).or_default().insert(album.name().to_owned());
         }

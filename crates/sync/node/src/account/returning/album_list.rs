@@ -45,7 +45,7 @@ fn list_for(node: &Node, peer: PublicKey) -> AlbumList {
     let albums = albums.filter(|album| !(is_own_device && crate::common::has_quit(node, &album.id())));
     let albums: Vec<_> = albums.take(ALBUMS_MAX).collect();
     let members = albums.iter().flat_map(|album| album.members());
-    let members = members.filter(|member| member.role > crdt::fact::Role::None);
+    let members = members.filter(|member| member.is_listed());
     let users: BTreeSet<_> = members.map(|member| member.user).collect();
     let own_device = node.account.as_ref().zip(node.net.as_ref()).map(|(account, net)| {
         let addresses = reach::reachable_addresses(net.local_addr());

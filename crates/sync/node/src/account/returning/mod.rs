@@ -18,7 +18,6 @@ use std::collections::BTreeMap;
 use std::time::Duration;
 
 use crate::space::{IfUnreadable, Single, Space};
-use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey};
 use engine::Standing;
 use engine::wire::album_list::{ALBUMS_MAX, AlbumList, ListedDevice};
@@ -140,7 +139,7 @@ fn finish_if_arrived(node: &mut Node, peer: PublicKey, id: AlbumId) -> bool {
     }
     let (Some(album), Some(account)) = (node.engine.album(&id), &node.account) else { return true };
     let (last_seq, _) = album.last_seq(&account.author(node.incarnation).actor());
-    if last_seq > 0 || node.my_role(album) == Role::None {
+    if last_seq > 0 || !node.is_listed_in(album) {
         return true;
     }
     // Members learn a device's key from its first op, and need it to find the device. An empty op changes nothing else.

@@ -70,7 +70,7 @@ pub(super) fn frame_with_labels(node: &Node, peer: PublicKey, list: AlbumList) -
     let label_of = |id: &AlbumId| {
         let album = node.engine.album(id).filter(|album| !album.is_deleted())?;
         let owner_id = album.owner()?;
-        let role = album.role_of(&asker?).to_string();
+        let role = node.engine.members(album).expected_role(&asker?).to_string();
         Some(Label {
             album: *id,
             name: album.name().to_owned(),

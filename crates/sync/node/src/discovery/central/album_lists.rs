@@ -102,6 +102,7 @@ pub(crate) struct SignedList {
 }
 
 impl ListToSend {
+    #[expect(clippy::disallowed_fields, reason = "those with pending news are in `left_off`")]
     pub(super) fn members(&self, album: &Album) -> Vec<Member> {
         let of_copy = album.members().filter(|member| !self.left_off.contains(&member.user));
         let of_copy = of_copy.filter_map(|member| {

@@ -59,7 +59,8 @@ impl Snapshot {
             let is_appointed =
                 pending.iter().any(|change| change.user == user && change.role == Role::Curator);
 
-            (album.may(&user, Role::Curator) || is_appointed) && !self.is_shut_out(album.id(), signer)
+            (self.engine.members(album).may(&user, Role::Curator) || is_appointed)
+                && !self.is_shut_out(album.id(), signer)
         })
     }
 
@@ -75,7 +76,7 @@ impl Snapshot {
         // The signer had not seen a grant with a later Lamport time, and so has not removed that member.
         let is_newer = |user: UserId| album.grants_to(user).any(|grant| grant.lamport >= list.lamport);
         let listed: BTreeSet<UserId> = list.members.iter().map(|member| member.user).collect();
-        let mut users: Vec<UserId> = album.roles().into_keys().collect();
+        let mut users: Vec<UserId> = album.listed_users().into_iter().collect();
         users.retain(|user| !listed.contains(user) && !self.is_paused(id, *user) && !is_newer(*user));
 
         let is_unexplained = !users.is_empty() && !self.knows_as_much_as(signer, id);
@@ -91,7 +92,7 @@ impl Snapshot {
         }
 
         let is_listed = |user| lists.at_central.get(&album.id()).is_none_or(|(_, list)| names(list, &user));
-        album.members().any(|member| member.role == Role::None && is_listed(member.user))
+        album.members().any(|member| !member.is_listed() && is_listed(member.user))
     }
 
     /// How to make the list of an album's members. `None` if the central's may know more, and this device has nothing to add.
@@ -102,7 +103,7 @@ impl Snapshot {
         }
 
         let announces = lists.unannounced.get(&id).copied();
-        let mut left_off: BTreeSet<UserId> = album.roles().into_keys().collect();
+        let mut left_off: BTreeSet<UserId> = album.listed_users();
         left_off.retain(|user| self.is_paused(id, *user));
 
         // The central keeps the list with the highest Lamport time, and another curator may have made more edits meanwhile.
@@ -120,7 +121,7 @@ impl Snapshot {
         let in_doubt: BTreeSet<UserId> = self.engine.pending_changes(&id).iter().map(|it| it.user).collect();
         let known: BTreeSet<UserId> = album.members().map(|member| member.user).collect();
         let is_out = |user: &UserId| {
-            let has_no_role = known.contains(user) && album.role_of(user) == Role::None;
+            let has_no_role = known.contains(user) && !album.lists(user);
             (has_no_role || left_off.contains(user)) && !self.engine.is_awaited(&id, user)
         };
 

@@ -6,7 +6,6 @@ use std::collections::BTreeSet;
 use central::proto::PeerEntry;
 use central::{Client, ClientError};
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::{AlbumId, UserId};
 
 use crate::common::DEVICES_MAX;
@@ -59,11 +58,11 @@ pub fn learn_members(node: &mut Node, album: AlbumId, peers: Vec<PeerEntry>) {
 /// An album's present members; `None` if it has not arrived.
 pub fn members_of(node: &Node, album: &AlbumId) -> Option<BTreeSet<UserId>> {
     let album = node.engine.album(album).filter(|album| has_arrived(Some(album), node.user().as_ref()))?;
-    Some(album.members().filter(|member| member.role > Role::None).map(|member| member.user).collect())
+    Some(album.members().filter(|member| member.is_listed()).map(|member| member.user).collect())
 }
 
 /// Whether enough of the album is here to tell this user's role in it. The album's first change alone names only the owner. If
 /// that were enough, only the owner's devices would be let in, and those may be offline for good.
 pub(crate) fn has_arrived(album: Option<&Album>, me: Option<&UserId>) -> bool {
-    album.zip(me).is_some_and(|(album, me)| album.role_of(me) > Role::None)
+    album.zip(me).is_some_and(|(album, me)| album.lists(me))
 }

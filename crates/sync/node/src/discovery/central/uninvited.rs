@@ -7,7 +7,6 @@
 
 use crate::space::{IfUnreadable, Space};
 use crdt::Album;
-use crdt::fact::Role;
 use crdt::id::AlbumId;
 use messages::News;
 
@@ -35,7 +34,7 @@ impl Node {
         }
         let album_here = self.engine.album(&album).filter(|album| album.has_genesis());
         // The album itself says so already.
-        let is_known = album_here.is_some_and(|album| self.my_role(album) == Role::None);
+        let is_known = album_here.is_some_and(|album| !self.is_listed_in(album));
         if is_known || self.central.uninvited.contains_key(&album) {
             return;
         }

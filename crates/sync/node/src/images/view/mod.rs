@@ -257,7 +257,13 @@ impl Snapshot {
         Rating { mean: rating.mean(), count: rating.count, mine }
     }
 
+    /// The user's role by all that this computer has heard.
     pub fn my_role(&self, album: &Album) -> Role {
-        self.user().map_or(Role::None, |user| album.role_of(&user))
+        self.user().map_or(Role::None, |user| self.engine.members(album).role_of(&user))
+    }
+
+    /// Whether this copy of an album lists the user. It goes on doing so if a removal never arrives.
+    pub fn is_listed_in(&self, album: &Album) -> bool {
+        self.user().is_some_and(|user| album.lists(&user))
     }
 }

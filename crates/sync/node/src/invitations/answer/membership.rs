@@ -110,7 +110,7 @@ pub fn grant_membership(
         return denied("the code was used by another");
     }
 
-    let role = if node.is_paused(invite.album, user) { Role::None } else { album.role_of(&user) };
+    let role = node.engine.members(album).role_of(&user);
     if has_joined && role == Role::None {
         return denied("you were removed after you had joined with this code");
     }

@@ -12,7 +12,6 @@ use std::time::Duration;
 
 use crate::discovery::central_choice::JOINED_CENTRAL;
 use ::central::proto::Code as CentralCode;
-use crdt::fact::Role;
 use crdt::id::AlbumId;
 use messages::{Code, Failure};
 
@@ -31,8 +30,7 @@ pub(super) fn may_change_central(node: &Node) -> bool {
     let own_user = account.certificate.user();
     let has_no_other_members = |id: &AlbumId| {
         node.engine.album(id).is_some_and(|album| {
-            let mut others =
-                album.members().filter(|member| member.role > Role::None && member.user != own_user);
+            let mut others = album.members().filter(|member| member.is_listed() && member.user != own_user);
             album.has_genesis() && others.next().is_none()
         })
     };

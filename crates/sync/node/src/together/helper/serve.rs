@@ -57,7 +57,7 @@ impl Node {
         let is_stage_result = show.is_some_and(|show| {
             show.image == request.image && show.style.as_deref() == Some(&request.recipe)
         });
-        let has_right = album.role_of(&user) >= Role::Contributor || is_stage_result;
+        let has_right = self.engine.members(album).may(&user, Role::Contributor) || is_stage_result;
         if !may_ask || !has_right || !is_image_here(&request.image) {
             return Err(nothing());
         }

@@ -73,8 +73,7 @@ pub struct FailedPhoto {
 
 impl ChangedInAlbum {
     pub(super) fn new(node: &Snapshot, album: &Album, is_read_only: bool) -> Self {
-        let others =
-            album.members().filter(|member| member.role > Role::None && Some(member.user) != node.user());
+        let others = album.members().filter(|member| member.is_listed() && Some(member.user) != node.user());
         let members = others.map(|member| node.name_of(&member.user)).collect();
         Self {
             id: album.id().into(),

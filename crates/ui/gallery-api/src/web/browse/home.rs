@@ -151,9 +151,9 @@ fn members(node: &Snapshot, album: &Album) -> Vec<CardMember> {
             machines.entry(user).or_default().push(MemberMachine { label, online, here: false });
         }
     }
-    let members = album.members().filter(|member| member.role > Role::None).map(|member| CardMember {
+    let members = album.members().filter(|member| member.is_listed()).map(|member| CardMember {
         name: node.name_of(&member.user),
-        role: member.role.to_string(),
+        role: rights::known_role(node, album, member.user).to_string(),
         online: Some(member.user) == node.user() || node.engine.is_online(&album.id(), &member.user),
         machines: machines.remove(&member.user).unwrap_or_default(),
     });

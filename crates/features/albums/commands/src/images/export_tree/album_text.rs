@@ -35,7 +35,7 @@ pub(super) fn compose(node: &Snapshot, album: &Album, images: &[ImageToWrite]) -
 fn members(node: &Snapshot, album: &Album) -> String {
     let mut lines = String::new();
     for member in album.members() {
-        let role = match member.role {
+        let role = match node.engine.members(album).expected_role(&member.user) {
             Role::None => "former member".to_owned(),
             role => role.to_string(),
         };

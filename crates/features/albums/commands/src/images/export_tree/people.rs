@@ -25,7 +25,7 @@ impl TreeReport {
     ) -> Result<()> {
         // The first home's copy of an album from which its user was removed may lack what the others have added since.
         let read_ids = |node: &mut Node| {
-            let current = Inventory::of(node).albums().filter(|album| node.my_role(album) > Role::None);
+            let current = Inventory::of(node).albums().filter(|album| node.is_listed_in(album));
             current.map(Album::id).collect::<Vec<_>>()
         };
         let written_above = node.with(read_ids).await?;

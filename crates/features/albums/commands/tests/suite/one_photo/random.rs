@@ -464,5 +464,6 @@ fn amid_random_changes_every_list_and_count_equals_the_model() {
     // Nothing is ever taken out of a history, so one look at the end finds all that a computer has learnt.
     for (computer, user) in COMPUTERS {
         game.check_what_is_stored(computer, user);
+        world.home(computer).ok(&["fsck"]);
     }
 }

@@ -93,7 +93,7 @@ fn find_member(node: &Snapshot, name: &str) -> Result<(UserId, Vec<String>)> {
             did_you_mean(name, &names, "\0/members shows an album's members; \0/invite lets somebody new in");
         return Err(Failure::new(Code::NotFound, format!("no album here has a member {name:?}"), hint));
     };
-    let albums = node.engine.albums().filter(|album| album.role_of(&member) > Role::None);
+    let albums = node.engine.albums().filter(|album| node.engine.members(album).may(&member, Role::Viewer));
     Ok((member, albums.map(|album| album.name().to_owned()).collect()))
 }
 

@@ -11,9 +11,9 @@ mod direct;
 
 use ::central::proto::{Bytes, MailboxState, SealedBox};
 use crdt::keys::Certificate;
+use engine::role_needed_to_give;
 use node::access::reach::{self, GuestAccess, Network};
 use node::invitations::hosting;
-use node::invitations::invite::role_needed_to_give;
 use node::invitations::own_codes;
 use node::invitations::own_codes::OwnCode;
 
@@ -177,7 +177,9 @@ impl Command for Invite {
         let devices = devices.into_iter().map(|peer| peer.cert).collect();
         let seal = move |node: &mut Node| seal_invite(node, album, role, self.uses, devices);
         let SealedInvite { boxes, mut own_code, album_name } = call.node.with(seal).await??;
-        let opening = client.mailbox_open_for_at(internet_number, self.uses, album, boxes, CODE_TTL_MS);
+        let wished_number =
+            internet_number.unwrap_or_else(node::invitations::invite_words::draw_local_number);
+        let opening = client.mailbox_open_for_at(Some(wished_number), self.uses, album, boxes, CODE_TTL_MS);
         own_code.number = opening.await.map_err(central::client_failure)?.number;
         if let Some(network) = &mut access.network {
             let internet = node::discovery::internet::check_since(call.node, dht_asked_at).await;
@@ -235,7 +237,8 @@ fn seal_invite(
     let known_devices = node.known_devices.values().map(|known| known.certificate.clone());
     let other_devices = listed_devices.into_iter().chain(known_devices);
     let other_devices = other_devices.filter(|certificate| !node.is_shut_out(album_id, certificate));
-    let devices = devices_that_may_answer(album, role, &identity.certificate, other_devices);
+    let devices =
+        devices_that_may_answer(node.engine.members(album), role, &identity.certificate, other_devices);
     let boxes = devices.into_iter().filter_map(|device| {
         let sealed = Bytes(signed.seal(&device)?);
         Some(SealedBox { device, sealed })
@@ -246,19 +249,19 @@ fn seal_invite(
 
 /// Devices that may answer, in the order in which they are asked: this one, then the owner's, then the curators'.
 fn devices_that_may_answer(
-    album: &Album,
+    members: engine::Members<'_>,
     role: Role,
     own_certificate: &Certificate,
     other_devices: impl Iterator<Item = Certificate>,
 ) -> Vec<PublicKey> {
     let may_answer =
-        |cert: &Certificate| cert.is_valid() && album.role_of(&cert.user()) >= role_needed_to_give(role);
+        |cert: &Certificate| cert.is_valid() && members.may_from(cert, role_needed_to_give(role));
     let other_devices: BTreeMap<PublicKey, Certificate> = other_devices
         .filter(|cert| cert.device != own_certificate.device && may_answer(cert))
         .map(|cert| (cert.device, cert))
         .collect();
     let mut other_devices: Vec<Certificate> = other_devices.into_values().collect();
-    other_devices.sort_by_key(|cert| std::cmp::Reverse(album.role_of(&cert.user())));
+    other_devices.sort_by_key(|cert| std::cmp::Reverse(members.role_of(&cert.user())));
     let devices =
         std::iter::once(own_certificate.device).chain(other_devices.into_iter().map(|cert| cert.device));
     devices.take(::central::limits::BOXES_MAX).collect()

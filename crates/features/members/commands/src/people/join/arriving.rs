@@ -97,7 +97,7 @@ pub(crate) async fn join(
             owner: name(album.owner()),
             by: name(inviter),
             role: rights::shown_role(node, album).to_string(),
-            members: album.roles().len() as u64,
+            members: album.listed_users().len() as u64,
             images: album.image_count() as u64,
             photos: node::photos::Photos::of_album(node, album).count(),
             session,
