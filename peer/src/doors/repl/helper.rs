@@ -7,6 +7,7 @@
 //! text.
 
 use std::borrow::Cow;
+use std::io::{self, Write as _};
 use std::panic::resume_unwind;
 use std::sync::Arc;
 
@@ -15,7 +16,7 @@ use rustyline::completion::{Completer, Pair};
 use rustyline::highlight::{CmdKind, Highlighter};
 use rustyline::hint::{Hint, Hinter};
 use rustyline::validate::Validator;
-use rustyline::{Context, Result};
+use rustyline::{CompletionType, Context, Result};
 
 use super::candidates::{self, Candidate};
 use super::complete::{self, Expected};
@@ -105,7 +106,19 @@ impl Highlighter for Helper {
         Cow::Owned(self.paint.dim(hint))
     }
 
+    fn highlight_candidate<'c>(&self, candidate: &'c str, _: CompletionType) -> Cow<'c, str> {
+        self.live_prompt.on_list();
+        Cow::Borrowed(candidate)
+    }
+
     fn highlight_prompt<'b, 's: 'b, 'p: 'b>(&'s self, prompt: &'p str, is_own_prompt: bool) -> Cow<'b, str> {
+        // Readline has not yet sent what erases the old line. It gets empty rows to erase, in place of the end of Tab's list.
+        let empty_rows = "\n".repeat(self.live_prompt.take_endangered_rows());
+        if !empty_rows.is_empty() {
+            let mut out = io::stdout();
+            let _ = out.write_all(empty_rows.as_bytes()).and_then(|()| out.flush());
+        }
+
         self.live_prompt.on_prompt(is_own_prompt);
         Cow::Owned(self.paint.bold(prompt))
     }

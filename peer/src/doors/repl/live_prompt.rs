@@ -69,6 +69,8 @@ struct PromptState {
     key_pressed: bool,
     /// Whether the line stands after our prompt, and not after that of a search in the history.
     is_own_prompt: bool,
+    /// Whether readline has printed Tab's list since the line was last drawn.
+    has_listed: bool,
 }
 
 impl LivePrompt {
@@ -131,6 +133,17 @@ impl LivePrompt {
         let typed_text = TypedText::split(line, cursor)?;
         let eraser = widening::eraser(&format!("{}{}", state.shown, typed_text.left), columns);
         Some(LeftReadline::Widened { typed_text, eraser })
+    }
+
+    /// To be called when readline prints an entry of Tab's list.
+    pub(crate) fn on_list(&self) {
+        self.0.lock().has_listed = true;
+    }
+
+    /// How many rows of Tab's list the next drawing would erase, because readline takes them for the rows of a wrapped line.
+    pub(crate) fn take_endangered_rows(&self) -> usize {
+        let mut state = self.0.lock();
+        if std::mem::take(&mut state.has_listed) { state.wrapping.further_rows } else { 0 }
     }
 
     /// To be called when readline draws a prompt: ours, or that of a search in the history.

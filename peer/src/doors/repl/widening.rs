@@ -11,6 +11,8 @@ use unicode_width::UnicodeWidthChar as _;
 pub(crate) struct Wrapping {
     /// The width of the window, if the line took more than one row there.
     wrapped_at: Option<usize>,
+    /// How many rows the line takes beyond its first.
+    pub further_rows: usize,
     /// Whether the text ends exactly with a row.
     fills_row: bool,
     needs_redrawing: bool,
@@ -24,6 +26,7 @@ impl Wrapping {
 
         let (row, column) = position_after(text, columns);
         self.wrapped_at = (row > 0).then_some(columns);
+        self.further_rows = row;
         self.needs_redrawing = self.fills_row;
         self.fills_row = row > 0 && column == 0;
         has_widened
