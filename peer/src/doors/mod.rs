@@ -112,6 +112,7 @@ impl Invocation {
             says_yes: self.flags.yes,
             no_input: self.flags.no_input,
             scope: self.scope.clone(),
+            home: Some(self.settings.home.value.clone()),
             ..Ui::new(self.flags.json, Spelling::Shell, self.settings.color.value)
         }
     }
@@ -175,6 +176,11 @@ pub fn run(words: Vec<OsString>, periods: Periods) -> u8 {
             return exit_code_of_output(ui.print_text(&text));
         }
         Err(error) => {
+            // Only a refused line pays for the look at all names.
+            if let Some(words) = cli::names::with_command_in_known_case(&words) {
+                return run(words, periods);
+            }
+
             let scope = offers::LineScope::of_words(&typed_words());
             let ui = Ui { scope, ..Ui::new(wants_json, Spelling::Shell, Color::Auto) };
             let failure = cli::usage::failure_of_line(&error, &typed_words(), Spelling::Shell);

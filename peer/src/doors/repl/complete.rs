@@ -76,7 +76,8 @@ fn find_expected(words: &[String], current_word: &mut CurrentWord) {
         current_word.typed = current_word.typed.trim_start_matches('/').to_owned();
         return;
     };
-    current_word.command = names::to_kebab_case(command.trim_start_matches('/'));
+    let name = names::in_known_case(command.trim_start_matches('/'), names::Spelling::Slash);
+    current_word.command = names::to_kebab_case(name);
     current_word.expected = Expected::Nothing;
     let Some(definition) = cli::prompt_command(&current_word.command) else { return };
     // It may have been typed as an alias.

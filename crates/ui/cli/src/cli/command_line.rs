@@ -9,6 +9,7 @@ use platform::names::Style;
 
 use crate::api::Result;
 use crate::cli::bare::{self, BareCommand};
+use crate::cli::names::{Spelling, in_known_case};
 
 /// What a line at the prompt or in a script is.
 #[derive(Debug, Clone, PartialEq, Eq)]
@@ -32,6 +33,11 @@ pub fn read(line: &str) -> Result<TypedLine> {
             None => TypedLine::Chat(line.to_owned()),
         });
     };
+    // The name comes first, because it decides how the rest is cut into words.
+    let (name, rest) = command.split_at(command.find(char::is_whitespace).unwrap_or(command.len()));
+    let command = format!("{}{rest}", in_known_case(name, Spelling::Slash));
+    let command = command.as_str();
+
     if let Some(words) = with_album_text(command).or_else(|| search_words(command)) {
         return Ok(TypedLine::Command(words));
     }
@@ -301,6 +307,21 @@ mod tests {
         assert!(read("/ list").is_ok_and(|t| t == command(&["list"])));
         check("/addImage Anna's wedding", command(&["addImage", "Anna's", "wedding"]));
         assert!(read("/addImage 'it is").is_err());
+    }
+
+    #[test]
+    fn a_command_ignores_case_and_chat_stays_chat() {
+        for (typed, meant) in [
+            ("/addimage Cat.JPG", "/addImage Cat.JPG"),
+            ("/GET-IMAGES", "/get-images"),
+            ("/RM a.jpg", "/rm a.jpg"),
+            ("/Exit", "/exit"),
+            ("/Say It's Bob's", "/say It's Bob's"),
+            ("/createalbum Anna's and Bob's", "/createAlbum Anna's and Bob's"),
+        ] {
+            assert_eq!(read(typed), read(meant), "{typed}");
+        }
+        assert_eq!(read("Add me too"), Ok(TypedLine::Chat("Add me too".into())));
     }
 
     #[test]

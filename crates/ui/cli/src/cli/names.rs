@@ -1,5 +1,11 @@
 //! The names of the commands. Each has two spellings: `add-image` in the shell, `/addImage` at the prompt.
 
+use std::ffi::OsString;
+
+use super::aliases::ALIASES;
+use super::parse::parser_for;
+use super::plain_words::plain_words;
+
 /// Which spelling of a command's name to show.
 #[derive(Debug, Clone, Copy, PartialEq, Eq, Default)]
 pub enum Spelling {
@@ -39,6 +45,32 @@ pub fn to_kebab_case(camel: &str) -> String {
     out
 }
 
+/// A command's name or alias in the case that the parser knows: `addimage` becomes `addImage`. Any other word stays as it is.
+pub fn in_known_case(word: &str, spelling: Spelling) -> &str {
+    let commands = parser_for(spelling).get_subcommands();
+    let names =
+        commands.flat_map(|command| std::iter::once(command.get_name()).chain(command.get_all_aliases()));
+
+    let mut known_words = names.chain(ALIASES.map(|(alias, _)| alias));
+    known_words.find(|known| known.eq_ignore_ascii_case(word)).unwrap_or(word)
+}
+
+/// The arguments of the process with their command [in the known case](in_known_case). `None` if it has that already.
+pub fn with_command_in_known_case(words: &[OsString]) -> Option<Vec<OsString>> {
+    let texts: Vec<String> = words.iter().map(|word| word.to_string_lossy().into_owned()).collect();
+    let typed = *plain_words(texts.get(1..)?, parser_for(Spelling::Shell)).first()?;
+    let known = in_known_case(typed, Spelling::Shell);
+    if known == typed {
+        return None;
+    }
+
+    // Addresses are compared, because the value of an earlier flag may be the same word: `--album List List`.
+    let position = texts.iter().position(|text| std::ptr::eq(text.as_str(), typed))?;
+    let mut words = words.to_vec();
+    words[position] = known.into();
+    Some(words)
+}
+
 /// The names of all commands of the prompt, in kebab-case, in the order of the help.
 pub fn prompt_command_names() -> &'static [String] {
     use clap::CommandFactory as _;
@@ -75,6 +107,17 @@ mod tests {
             assert_eq!(to_kebab_case(&to_camel_case(name)), *name);
         }
         assert_eq!(to_camel_case("get-or-set"), "getOrSet");
+    }
+
+    #[test]
+    fn in_the_shell_only_the_command_changes_its_case() {
+        let words = |line: &str| line.split(' ').map(OsString::from).collect::<Vec<_>>();
+        let known = |line: &str| with_command_in_known_case(&words(line));
+
+        assert_eq!(known("calotype --album LS LS LS"), Some(words("calotype --album LS ls LS")));
+        assert_eq!(known("calotype Restore-Backup X"), Some(words("calotype restore-backup X")));
+        assert_eq!(known("calotype say LIST"), None);
+        assert_eq!(known("calotype XYZZY"), None);
     }
 
     #[test]

@@ -45,7 +45,7 @@ impl Typed for Arguments {
         let typed_name = self.command.first().cloned().unwrap_or_default();
         let mut words = self.command;
         if let Some(first) = words.first_mut() {
-            *first = first.trim_start_matches('/').to_owned();
+            *first = names::in_known_case(first.trim_start_matches('/'), names::Spelling::Slash).to_owned();
         }
         let (parsed, _) = crate::cli::parse::parse_line(&words).map_err(|error| {
             let mut failure = crate::cli::usage::failure(&error, names::Spelling::Slash);
