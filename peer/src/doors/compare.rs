@@ -126,7 +126,8 @@ fn to_same_size(name_a: &str, a: Raster, name_b: &str, b: Raster) -> Result<Same
             describe(name_a, &a),
             describe(name_b, &b)
         );
-        Failure::new(Code::Usage, message, "\0/show NAME --source shows both side by side")
+        let [first, second] = [name_a, name_b].map(terminal::as_argument);
+        Failure::new(Code::Usage, message, format!("\0/show {first} and \0/show {second} draw them"))
     };
     let scale_to_size_of = |small: &Raster, large: &Raster| -> Result<Raster> {
         let recipe: Recipe =
@@ -185,5 +186,6 @@ mod tests {
         check((40, 30), (40, 20), None);
         let failure = to_same_size("a.jpg", raster(4, 3), "b.jpg", raster(3, 4)).err().unwrap();
         assert!(failure.message.starts_with("a.jpg has 4×3, b.jpg has 3×4: "), "{}", failure.message);
+        assert_eq!(failure.hint, "\0/show a.jpg and \0/show b.jpg draw them");
     }
 }
