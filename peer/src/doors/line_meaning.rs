@@ -5,7 +5,7 @@
 //!
 //! | | a person | a script |
 //! |---|---|---|
-//! | a command that does not exist | is guessed, if the guess only reads | fails |
+//! | a command that does not exist | is guessed; the guess is carried out if it only reads | fails |
 //! | `# text` | is chat | is a comment |
 
 use super::Invocation;
@@ -16,7 +16,7 @@ use super::second_reading::{Place, parse_again};
 use cli::ParsedLine;
 use cli::api::Command as _;
 use cli::api::InAlbum;
-use cli::api::{AddClassic, Code, Failure, Request, Result};
+use cli::api::{AddClassic, Cause, Code, Failure, Request, Result};
 use cli::command_line;
 use cli::command_line::TypedLine;
 use cli::names::Spelling;
@@ -79,7 +79,7 @@ impl LineReader<'_> {
 
         let meaning = Box::pin(parse_again(place, line, as_typed, |words| self.read_command(words))).await;
         match meaning {
-            Err(failure) if self.source.is_person() => self.guess_meaning(line).ok_or(failure),
+            Err(failure) if self.source.is_person() => self.guess_meaning(line, failure),
             meaning => meaning,
         }
     }
@@ -114,26 +114,31 @@ impl LineReader<'_> {
     }
 
     /// The one thing that a refused line can mean, if that only reads. The person is shown its real command.
-    fn guess_meaning(&self, line: &str) -> Option<LineMeaning> {
-        let Ok(TypedLine::Command(words)) = command_line::read(line) else { return None };
-        let guess = cli::usage::sole_guess(&words)?;
+    /// Errors: the line's `failure`, which carries the guess if that would change something.
+    fn guess_meaning(&self, line: &str, failure: Failure) -> Result<LineMeaning> {
+        let Ok(TypedLine::Command(words)) = command_line::read(line) else { return Err(failure) };
+        let Some(guess) = cli::usage::sole_guess(&words) else { return Err(failure) };
+        let quoted: Vec<_> = guess.iter().map(|word| quote_if_needed(word)).collect();
+        let guessed_line = format!("/{}", clean(&quoted.join(" ")));
 
-        let meaning = self.read_command(&guess).ok()?;
-        let only_reads = match &meaning {
+        let only_reads = |meaning: &LineMeaning| match meaning {
             LineMeaning::Task(DoorTask::Ask(request), ..) => request.only_looks(),
             LineMeaning::Task(DoorTask::Local(_), ..) | LineMeaning::Help(_) => true,
             _ => false,
         };
-        if !only_reads {
-            return None;
-        }
+        let Some(meaning) = self.read_command(&guess).ok().filter(only_reads) else {
+            // A guess that the hint does not name would be a surprise.
+            if !failure.suggests_name() {
+                return Err(failure);
+            }
+            return Err(failure.caused_by(Cause::Correction { line: guessed_line }));
+        };
 
         // In a story the output goes into a file, but a person reads it all the same.
         let ui =
             Ui { has_person: self.ui.has_person || matches!(self.source, Source::Story), ..self.ui.clone() };
-        let quoted: Vec<_> = guess.iter().map(|word| quote_if_needed(word)).collect();
-        ui.print_remark(&format!("taken as /{}", clean(&quoted.join(" "))));
-        Some(meaning)
+        ui.print_remark(&format!("taken as {guessed_line}"));
+        Ok(meaning)
     }
 
     /// `words` begin with the name of the command, without its slash.

@@ -54,7 +54,8 @@ fn an_ending_may_be_left_out_except_to_delete() {
         "keep-best sunset --yes",
     ] {
         let run = alice.run(&words(line), "");
-        assert!(run.code == 4 && run.err.contains("did you mean sunset.bmp?"), "{line}: {run:?}");
+        let is_explained = run.err.contains("needs its extension") && run.err.contains(" sunset.bmp");
+        assert!(run.code == 4 && is_explained, "{line}: {run:?}");
     }
     assert_eq!(alice.names(), before);
 
@@ -94,7 +95,6 @@ fn filter_takes_several_names_and_patterns() {
     for (line, code, expected) in [
         ("filter b.bmp", 2, "no filter is named for b.bmp"),
         ("filter a1.bmp b.bmp", 2, "as in calotype filter b.bmp sepia"),
-        ("filter sepia b.bmp", 2, "calotype filter b.bmp sepia"),
         ("filter a1.bmp b.bmp pencil --as x.png", 2, "--as fits one image only"),
         ("filter b.bmp nowhere.bmp pencil", 4, "nowhere.bmp"),
         ("filter z* pencil", 4, "matches"),

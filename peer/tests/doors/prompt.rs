@@ -120,7 +120,10 @@ fn whatever_happens_the_prompt_stays() {
     alice.tab("/rateImage h", "/rateImage h");
     alice.tab("/restore h", "/restore 'harbour at night.jpg'");
     alice.does("/undo", "harbour at night.jpg");
-    alice.does("/removeUser bbo", "did you mean bob?");
+    alice.types("/removeUser bbo\r");
+    alice.line("/removeUser bob");
+    alice.types("\x15");
+    alice.line("");
     alice.does("/filter x blr", "did you mean blur?");
 
     // What bob says meanwhile comes after the password, and not into its line.
@@ -196,6 +199,56 @@ fn whatever_happens_the_prompt_stays() {
     alice.line("");
     alice.types("/quit\r");
     assert_eq!(alice.ends(), 0);
+}
+
+#[test]
+fn the_one_line_that_was_meant_stands_in_the_input() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let home = world.home("alice");
+    world.image("lake.bmp", 1);
+    let mut alice = Person::sit(&world, "alice");
+    alice.line("");
+    alice.does("/ADDIMAGE lake.bmp", "added");
+
+    for (typed, meant, reply) in [
+        ("/rate laek.bmp 4", "/rate lake.bmp 4", "rated lake.bmp 4"),
+        ("/tag lake.bmp water", "/tag water lake.bmp", "tagged"),
+        ("/ls --revrse", "/ls --reverse", "lake.bmp"),
+        ("/rm lake", "/removeImage lake.bmp", "removed lake.bmp"),
+    ] {
+        let digest = home.digest();
+        alice.types(&format!("{typed}\r"));
+        alice.line(meant);
+        assert_eq!(home.digest(), digest, "{typed}");
+
+        alice.blank();
+        alice.does("", reply);
+    }
+
+    // After a paste, Enter runs nothing.
+    alice.does("/q\r/list", "not run: /list");
+    alice.types("/q\r");
+    alice.line("/quit");
+    alice.types("\r");
+    assert_eq!(alice.ends(), 0);
+}
+
+#[test]
+fn the_list_of_tab_survives_a_wrapped_line() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let folder = "f".repeat(70);
+    std::fs::create_dir(world.path(&folder)).unwrap();
+    world.image(&format!("{folder}/one.bmp"), 1);
+    world.image(&format!("{folder}/two.bmp"), 2);
+    let mut alice = Person::start(&world.home("alice").command(&[]), 80, 24);
+    alice.line("");
+
+    // The last letters appear only after the line was drawn again below the list.
+    alice.types(&format!("/addImage {folder}/\t\tzz"));
+    alice.until("the end of the line", |screen| screen.text(screen.row).ends_with("/zz"));
+    assert!(alice.screen.has("one.bmp") && alice.screen.has("two.bmp"));
 }
 
 /// A command whose slash was forgotten is said to nobody. The refusal has the line that says it and the one that runs it,

@@ -145,7 +145,7 @@ fn a_first_download_prints_no_news_and_later_changes_get_one_line_each() {
     alice.ok(&["say", "that is all"]);
     bob.above("alice: that is all");
 
-    let mut lines = lines_after(&bob, "you may add and filter");
+    let mut lines = lines_after(&bob, "entered trip of alice");
     lines.retain(|line| !line.starts_with("Next:") && line != "alice is online");
     assert_eq!(lines, ["alice added late.bmp", "alice: that is all"]);
 }
@@ -216,7 +216,8 @@ fn a_guess_is_answered_only_if_it_reads() {
     }
 
     alice.does("/msg bob secret", "did you mean /say TEXT-FOR-ALL-MEMBERS?");
-    alice.does("/star a.bmp 5", "did you mean /rateImage a.bmp 5");
+    alice.types("/star a.bmp 5\r");
+    alice.line("/rateImage a.bmp 5");
     assert_eq!(world.home("alice").json(&["get-images"])["images"][0]["rating"]["count"], 0);
     assert_eq!(world.home("alice").run(&[], "/who\n").code, 2, "a script has to spell its commands");
 }

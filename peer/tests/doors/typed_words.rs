@@ -250,10 +250,8 @@ fn first_guesses_work_or_name_a_line_that_does() {
         ("get-metadata a.bmp", "get-metadata --name a.bmp"),
         ("members other", "members --album other"),
         ("log a.bmp", "log --image a.bmp"),
-        ("rate 5 photo (1).bmp", "rate-image 'photo (1).bmp' 5"),
         ("tag a.bmp sea", "tag sea a.bmp"),
         ("tag Summer in Rome a.bmp", "tag 'Summer in Rome' a.bmp"),
-        ("filter invert a.bmp", "filter a.bmp invert"),
         ("copy-image a.bmp Summer 2026", "copy-image a.bmp --to 'Summer 2026'"),
         ("set-date a.bmp 2024-07-01", "set-date a.bmp --to 2024-07-01"),
         ("export trip out", "export out --album trip"),
@@ -298,6 +296,28 @@ fn first_guesses_work_or_name_a_line_that_does() {
             "{line}: {result:?}"
         );
     }
+}
+
+#[test]
+fn a_line_with_one_harmless_reading_is_carried_out() {
+    let world = World::new();
+    let (alice, _peers) = set_up(&world);
+
+    for (line, expected) in [
+        ("rate 5 photo (1).bmp", "rated photo (1).bmp 5"),
+        ("Rate 4 a", "rated a.bmp 4"),
+        ("turn 90 a.bmp", "turned a.bmp"),
+        ("FILTER black and white a.bmp", "of a.bmp"),
+    ] {
+        let result = run(&alice, line);
+        assert!(result.code == 0 && result.out.contains(expected), "{line}: {result:?}");
+    }
+    assert_eq!(alice.run(&[], "/rateimage 3 a.bmp\n").code, 0);
+
+    // Here the first word may be a photo, whose stars were forgotten.
+    world.image("2.bmp", 70);
+    alice.ok(&["add-image", "2.bmp"]);
+    assert_eq!(run(&alice, "rate 2 a.bmp").code, 2);
 }
 
 #[test]

@@ -22,10 +22,14 @@ pub enum Cause {
     PasswordNeeded,
     /// A name is unknown, and the hint suggests a similar one.
     SimilarName,
+    /// The same, if both words are known.
+    Misspelt { typed: String, meant: String },
+    /// The hint offers the one line that was meant. It is for the prompt, and may have [marks](crate::marks).
+    Correction { line: String },
     /// The central server does not know a user name.
     NoAccount { has_similar_name: bool },
     /// The album has no image with this name or hash.
-    NoImage { name: String, has_similar_name: bool },
+    NoImage { name: String, similar_name: Option<String> },
     /// A server has shown a certificate that is not trusted.
     RefusedCertificate { fingerprint: String },
     /// The decoder took too long for a file. That also happens on a computer that is very busy.

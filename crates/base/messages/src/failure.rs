@@ -70,8 +70,8 @@ pub struct Failure {
 
 impl Failure {
     pub fn new(code: Code, message: impl Into<String>, hint: impl Into<Hint>) -> Self {
-        let Hint { text: hint, suggests_name } = hint.into();
-        let cause = suggests_name.then(|| Box::new(Cause::SimilarName));
+        let Hint { text: hint, cause } = hint.into();
+        let cause = cause.map(Box::new);
 
         Self {
             code,
@@ -118,10 +118,17 @@ impl Failure {
     pub fn suggests_name(&self) -> bool {
         match self.cause() {
             Some(Cause::SimilarName) => true,
-            Some(Cause::NoAccount { has_similar_name } | Cause::NoImage { has_similar_name, .. }) => {
-                *has_similar_name
-            }
-            _ => false,
+            Some(Cause::NoAccount { has_similar_name }) => *has_similar_name,
+            _ => self.misspelling().is_some(),
+        }
+    }
+
+    /// The word that was typed, and the one that the hint suggests for it.
+    pub fn misspelling(&self) -> Option<(&str, &str)> {
+        match self.cause()? {
+            Cause::Misspelt { typed, meant } => Some((typed.as_str(), meant.as_str())),
+            Cause::NoImage { name, similar_name } => Some((name.as_str(), similar_name.as_deref()?)),
+            _ => None,
         }
     }
 }
@@ -153,13 +160,13 @@ impl PartialEq for Attachment {
 #[derive(Debug)]
 pub struct Hint {
     pub text: String,
-    /// Gives the failure the cause [`Cause::SimilarName`].
-    pub suggests_name: bool,
+    /// Becomes the cause of the failure.
+    pub cause: Option<Cause>,
 }
 
 impl<Text: Into<String>> From<Text> for Hint {
     fn from(text: Text) -> Self {
-        Self { text: text.into(), suggests_name: false }
+        Self { text: text.into(), cause: None }
     }
 }
 

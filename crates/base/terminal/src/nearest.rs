@@ -2,7 +2,7 @@
 
 use std::cmp::Reverse;
 
-use messages::Hint;
+use messages::{Cause, Hint};
 
 /// Fewest characters that count as the beginning of a name.
 const BEGINNING_MIN: usize = 3;
@@ -68,7 +68,8 @@ fn common_prefix_len(a: &str, b: &str) -> usize {
 pub fn did_you_mean(typed: &str, known: &[String], otherwise: &str) -> Hint {
     let Some(near) = nearest(typed, known) else { return otherwise.into() };
 
-    Hint { text: format!("did you mean {near}?"), suggests_name: true }
+    let cause = Cause::Misspelt { typed: typed.to_owned(), meant: near.to_owned() };
+    Hint { text: format!("did you mean {near}?"), cause: Some(cause) }
 }
 
 #[cfg(test)]

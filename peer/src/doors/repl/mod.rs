@@ -38,6 +38,7 @@ mod burst;
 mod candidates;
 mod complete;
 pub(super) mod completion_source;
+mod correction;
 mod helper;
 mod hints;
 mod history;
@@ -112,6 +113,8 @@ enum AfterLine {
     Continue,
     /// It does, but this line has failed or was cancelled. The rest of a pasted text is not run.
     Stopped,
+    /// As `Stopped`, and this line was meant instead.
+    Corrected(String),
     End,
 }
 
@@ -157,9 +160,9 @@ impl<'a> Prompt<'a> {
 
         let facts = self.prompt_facts().await.unwrap_or_default();
         match (&facts.user, &facts.album) {
-            (None, _) => self.ui.print_message("Type \0/register NAME to begin, or \0/join CODE if a friend gave you a code.\n"),
+            (None, _) => self.ui.print_message("Type \0/register NAME to begin, or \0/join CODE.\n"),
             (_, None) => {
-                self.ui.print_message("Type \0/createAlbum NAME and then \0/invite to share an album, \0/join CODE to enter\na friend's, or \0/list to see yours.\n")
+                self.ui.print_message("Type \0/createAlbum NAME, \0/join CODE, or \0/list to see your albums.\n")
             }
             _ => {}
         }
@@ -203,7 +206,11 @@ impl<'a> Prompt<'a> {
                     };
                     match after_line {
                         AfterLine::Continue => begun = input.begun,
-                        AfterLine::Stopped => {}
+                        // An Enter that was typed ahead must not run a line that nobody has seen.
+                        AfterLine::Corrected(line) if !platform::tty::has_unread_keys() => {
+                            begun = format!("{line} ");
+                        }
+                        AfterLine::Stopped | AfterLine::Corrected(_) => {}
                         AfterLine::End => return 0,
                     }
                 }

@@ -61,7 +61,10 @@ impl Prompt<'_> {
             match after_line {
                 AfterLine::Continue => {}
                 AfterLine::End => return AfterLine::End,
-                AfterLine::Stopped => {
+                AfterLine::Corrected(line) if !is_paste && input.begun.is_empty() => {
+                    return AfterLine::Corrected(line);
+                }
+                AfterLine::Stopped | AfterLine::Corrected(_) => {
                     self.report_not_run(later_lines, &input.begun);
                     return AfterLine::Stopped;
                 }

@@ -3,6 +3,7 @@
 //! The steps are: parse the line, read a password if the command needs one, make sure that the node (the running peer) is still
 //! there, and run the command. A failure in any of them is shown, and the prompt goes on. `paste.rs` calls this for each line.
 
+use super::correction::corrected_line;
 use super::news::TerminalUse;
 use super::{AfterLine, Prompt, own_album};
 use crate::doors::interrupt::Interrupt;
@@ -38,7 +39,7 @@ impl Prompt<'_> {
         let reader = LineReader { invocation: self.invocation, ui: self.ui.clone(), source };
         let meaning = match reader.read(line, self.place()).await {
             Ok(meaning) => meaning,
-            Err(failure) => return report_and_stop(&self.ui, &failure),
+            Err(failure) => return report_and_correct(&self.ui, &failure, line),
         };
         let is_chat = matches!(meaning, LineMeaning::Chat(_));
         // A `DoorTask` is a parsed command. `ui` is the output as this line's flags (such as `--json`) set it; `self.ui` is the
@@ -98,7 +99,7 @@ impl Prompt<'_> {
             Some(Ok(())) => AfterLine::Continue,
             Some(Err(CommandError::Declined)) => AfterLine::Stopped,
             Some(Err(CommandError::BrokenPipe)) => AfterLine::End,
-            Some(Err(CommandError::Failure(failure))) => report_and_stop(&ui, &failure),
+            Some(Err(CommandError::Failure(failure))) => report_and_correct(&ui, &failure, line),
         }
     }
 
@@ -274,6 +275,11 @@ fn has_pages(list: &Request) -> bool {
     let of_hits = list.is::<Search>() || list.is::<Similar>() || list.is::<Duplicates>();
 
     of_images || of_hits || list.is::<Log>()
+}
+
+fn report_and_correct(ui: &Ui, failure: &Failure, line: &str) -> AfterLine {
+    report_failure(ui, failure);
+    corrected_line(line, failure).map_or(AfterLine::Stopped, AfterLine::Corrected)
 }
 
 fn report_and_stop(ui: &Ui, failure: &Failure) -> AfterLine {

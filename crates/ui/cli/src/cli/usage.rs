@@ -7,7 +7,7 @@ use super::suggest::Suggester;
 use super::suggest::arguments::with_arguments;
 use super::suggest::opposites::are_opposite_flags;
 pub use super::suggest::sole_guess::sole_guess;
-use crate::api::{Code, Failure, Hint};
+use crate::api::{Cause, Code, Failure, Hint};
 use crate::cli::names::{self, Spelling};
 use crate::cli::parse::parser_for;
 use commands_core::arguments::spaced_names::file_extension;
@@ -15,6 +15,10 @@ use commands_core::arguments::spaced_names::file_extension;
 /// As [`failure`], with a better hint where the whole line shows what was meant. `words` are those after the program's name.
 pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling) -> Failure {
     if let Some(failure) = super::password_in_line::failure(error, words, spelling) {
+        return failure;
+    }
+
+    if let Some(failure) = commands_core::arguments::magick_options::failure(words, || parser_for(spelling)) {
         return failure;
     }
 
@@ -88,6 +92,10 @@ pub fn failure(error: &clap::Error, spelling: Spelling) -> Failure {
     if error.kind() == ErrorKind::DisplayHelpOnMissingArgumentOrSubcommand {
         return Failure::new(Code::Usage, "this command needs more words", "add --help to see which");
     }
+    if let Some(failure) = missing_arguments(error, spelling) {
+        return failure;
+    }
+
     // clap's text has the message in its first paragraph, which may have several lines, then lines that begin with
     // `tip:` or `Usage:`.
     let text = error.render().to_string();
@@ -111,7 +119,45 @@ pub fn failure(error: &clap::Error, spelling: Spelling) -> Failure {
     if hints.is_empty() {
         hints.push("the same command with --help explains it, with an example".to_owned());
     }
-    Failure::new(Code::Usage, message.join(" ").trim_end_matches('.'), hints.join("; "))
+    let hint = Hint { text: hints.join("; "), cause: misspelt_flag(error) };
+    Failure::new(Code::Usage, message.join(" ").trim_end_matches('.'), hint)
+}
+
+fn misspelt_flag(error: &clap::Error) -> Option<Cause> {
+    let typed = error.get(ContextKind::InvalidArg)?.to_string();
+    let meant = error.get(ContextKind::SuggestedArg)?.to_string();
+    Some(Cause::Misspelt { typed, meant })
+}
+
+/// The failure for a line that lacks arguments, with a plain example from the command's help.
+fn missing_arguments(error: &clap::Error, spelling: Spelling) -> Option<Failure> {
+    if error.kind() != ErrorKind::MissingRequiredArgument {
+        return None;
+    }
+    let ContextValue::Strings(missing) = error.get(ContextKind::InvalidArg)? else { return None };
+    let missing = missing.join(" and ").replace(['<', '>', '.'], "").replace('|', " or ");
+
+    let usage = words_of_usage(error);
+    let command = parser_for(spelling).find_subcommand(usage.first()?)?;
+    let subcommand = usage.get(1).filter(|_| command.has_subcommands());
+    let is_for_subcommand =
+        |example: &&str| subcommand.is_none_or(|name| example.split(' ').any(|word| word == name));
+
+    // Most examples for the shell show off flags. One for the prompt is respelled by the door.
+    let help = command.get_after_help()?.to_string();
+    let examples = help.lines().skip(1).map(str::trim).filter(is_for_subcommand);
+    let example = examples.min_by_key(|example| (!example.starts_with('/'), example.contains(" --")))?;
+
+    // An apostrophe at the prompt is an ordinary character, but would begin a quote in the shell.
+    let example = match spelling {
+        Spelling::Shell if example.matches('\'').count() == 1 => example.replace('\'', "\\'"),
+        _ => example.to_owned(),
+    };
+    Some(Failure::new(
+        Code::Usage,
+        format!("this command needs {missing}"),
+        format!("for example \0{example}"),
+    ))
 }
 
 /// Another hint, if clap suggests a flag that means the opposite of the one that was typed.
@@ -187,15 +233,21 @@ fn suggestion_hint(commands: &[String], spelling: Spelling) -> Hint {
 
     let commands: Vec<String> = commands.iter().map(|words| spell_command(words, spelling)).collect();
     let text = format!("did you mean {}? \0/help lists the commands", commands.join(" or "));
-    Hint { text, suggests_name: true }
+    Hint { text, cause: Some(Cause::SimilarName) }
 }
 
-/// The command in which a word was wrong, as in `stage opne`. In clap's error only the usage line names it.
-fn command_with_wrong_subcommand(error: &clap::Error, spelling: Spelling) -> Option<&'static clap::Command> {
+/// The words of the usage line, from the command's name on. In clap's error only that line names the command.
+fn words_of_usage(error: &clap::Error) -> Vec<String> {
     let text = error.render().to_string();
-    let usage = text.lines().find_map(|line| line.trim().strip_prefix("Usage: "))?;
-    let name = usage.strip_prefix("calotype ").unwrap_or(usage).split(' ').next()?;
-    let command = crate::cli::parse::prompt_command(name).filter(|command| command.has_subcommands())?;
+    let usage = text.lines().find_map(|line| line.trim().strip_prefix("Usage: ")).unwrap_or_default();
+    usage.strip_prefix("calotype ").unwrap_or(usage).split_whitespace().map(str::to_owned).collect()
+}
+
+/// The command in which a word was wrong, as in `stage opne`.
+fn command_with_wrong_subcommand(error: &clap::Error, spelling: Spelling) -> Option<&'static clap::Command> {
+    let usage = words_of_usage(error);
+    let command =
+        crate::cli::parse::prompt_command(usage.first()?).filter(|command| command.has_subcommands())?;
 
     // `central` has more subcommands in the shell than at the prompt.
     crate::cli::parse::parser_for(spelling).find_subcommand(command.get_name())
@@ -206,8 +258,11 @@ fn unknown_subcommand(command: &clap::Command, typed: &str, spelling: Spelling) 
     let names: Vec<String> = names.filter(|name| name != "help").collect();
     let command_name = spell_command(command.get_name(), spelling);
     let hint = match terminal::nearest(typed, &names) {
-        Some(similar_name) => format!("did you mean {command_name} {similar_name}?"),
-        None => format!("it takes {}", names.join(", ")),
+        Some(meant) => Hint {
+            text: format!("did you mean {command_name} {meant}?"),
+            cause: Some(Cause::Misspelt { typed: typed.to_owned(), meant: meant.to_owned() }),
+        },
+        None => format!("it takes {}", names.join(", ")).into(),
     };
 
     // The shell respells the commands of a hint, but not those of a message.
@@ -289,6 +344,25 @@ mod tests {
         assert!(shell(&["rm", "--max-rating", "1"]).hint.starts_with("--rating ..2"));
         assert!(shell(&["rm", "--min-ratng", "1"]).hint.contains("'--min-rating'"));
         assert!(shell(&["rm", "--nostacks"]).hint.contains("'--no-stacks'"));
+    }
+
+    #[test]
+    fn a_command_without_its_arguments_says_what_it_needs_and_has_an_example() {
+        for failure in [prompt(&["comments"]), shell(&["comments"])] {
+            assert_eq!(failure.message, "this command needs NAME");
+            assert_eq!(failure.hint, "for example \0/comments sunset.jpg");
+        }
+        assert_eq!(prompt(&["filter"]).hint, "for example \0/filter sunset.jpg sepia");
+        assert!(shell(&["apply"]).hint.starts_with("for example \0calotype apply "));
+    }
+
+    #[test]
+    fn the_arguments_of_send_are_put_into_no_other_command() {
+        let words = ["send", "IMG_5000", "oma"].map(String::from);
+        let error = crate::cli::parse::parse_line(&words).unwrap_err();
+
+        let hint = failure_of_line(&error, &words, Spelling::Slash).hint;
+        assert!(hint.contains("/guestLink") && !hint.contains("oma"), "{hint}");
     }
 
     #[test]

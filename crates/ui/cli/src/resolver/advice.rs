@@ -1,5 +1,5 @@
 //! Writes the hint for a line whose words do not fit its command: a name is of the wrong kind, the order is wrong, a flag or the
-//! quotes are missing. Such a line is only offered, and never carried out.
+//! quotes are missing. Such a line is only offered, and never carried out. If it is the only one, the prompt puts it into the input.
 
 use super::grammar::{Grammar, Slot, Thing};
 use super::knowledge::{Knowledge, file_name};
@@ -41,7 +41,6 @@ const OTHER_COMMANDS: &[(&[&str], NamedKind, &str)] = &[
         "\0/removeImage {} moves it to the trash",
     ),
     (&["enter-album", "join", "gallery"], NamedKind::Image, "\0/show {} shows it"),
-    (&["filters"], NamedKind::Image, "\0/filter {} RECIPE applies a filter to it"),
     (
         &["undo"],
         NamedKind::Image,
@@ -61,6 +60,16 @@ const FLAGS_OF_LAST_ARGUMENT: &[(&str, &str, Thing)] = &[
     ("invite", "role", Thing::Role),
 ];
 
+/// The failure with another hint. Its cause goes too, since a name that the old hint has suggested is no longer the only choice.
+pub(super) fn with_hint(failure: &Failure, hint: String) -> Failure {
+    Failure { hint, cause: None, ..failure.clone() }
+}
+
+/// The failure with a hint that ends in the one line that was meant.
+pub(super) fn with_correction(failure: &Failure, introduction: &str, line: String) -> Failure {
+    with_hint(failure, format!("{introduction} {line}")).caused_by(messages::Cause::Correction { line })
+}
+
 pub(super) struct Adviser<'a> {
     pub line: &'a Line,
     pub grammar: &'a Grammar,
@@ -70,14 +79,16 @@ pub(super) struct Adviser<'a> {
 
 impl Adviser<'_> {
     /// `best` is the best reading of the line, which is not certain. `None` if there is no better hint than the failure's own.
-    pub(super) fn hint(&self, best: Option<&Reading>) -> Option<String> {
+    pub(super) fn better_failure(&self, best: Option<&Reading>) -> Option<Failure> {
+        let hinted = |hint: String| with_hint(self.failure, hint);
+
         self.missing_flag()
-            .or_else(|| self.missing_target())
+            .or_else(|| self.missing_target().map(hinted))
             .or_else(|| self.other_order())
             .or_else(|| self.wrong_kind(best))
             .or_else(|| self.pattern_for_list())
-            .or_else(|| self.unknown_name())
-            .or_else(|| self.too_many_words())
+            .or_else(|| self.unknown_name().map(hinted))
+            .or_else(|| self.too_many_words().map(hinted))
             .or_else(|| self.missing_quotes(best?))
     }
 
@@ -98,8 +109,16 @@ impl Adviser<'_> {
         }
     }
 
+    /// As [`with_correction`], unless a similar name is a second choice.
+    fn correction_beside_suggestion(&self, introduction: &str, line: String) -> Failure {
+        match self.failure.suggests_name() {
+            true => with_hint(self.failure, self.beside_suggestion(format!("{introduction} {line}"))),
+            false => with_correction(self.failure, introduction, line),
+        }
+    }
+
     /// `/copyImage a.jpg other`
-    fn missing_flag(&self) -> Option<String> {
+    fn missing_flag(&self) -> Option<Failure> {
         let (_, flag, thing) = FLAGS_OF_LAST_ARGUMENT.iter().find(|(name, ..)| *name == self.line.name)?;
         if self.line.has_flag(flag) {
             return None;
@@ -113,7 +132,8 @@ impl Adviser<'_> {
             return None;
         }
 
-        Some(format!("this needs --{flag}: {}", self.line.offer(others, &[flag_with_value(flag, value)])))
+        let offer = self.line.offer(others, &[flag_with_value(flag, value)]);
+        Some(with_correction(self.failure, &format!("this needs --{flag}:"), offer))
     }
 
     /// `/save my photo.jpg`, where the last word was taken for the file to write.
@@ -128,8 +148,8 @@ impl Adviser<'_> {
         Some(format!("the file or folder comes last: {}", self.line.offer(&arguments, &[])))
     }
 
-    /// `/rateImage 5 a.jpg`
-    fn other_order(&self) -> Option<String> {
+    /// `/tag a.jpg sea`
+    fn other_order(&self) -> Option<Failure> {
         let [first, second] = self.grammar.slots[..] else { return None };
 
         // A text would take all remaining words.
@@ -146,11 +166,11 @@ impl Adviser<'_> {
         }
 
         let offer = self.line.offer(&reading.values(), &[]);
-        Some(self.beside_suggestion(format!("the order is the other way round: {offer}")))
+        Some(self.correction_beside_suggestion("the order is the other way round:", offer))
     }
 
     /// `/getImages trip`
-    fn wrong_kind(&self, best: Option<&Reading>) -> Option<String> {
+    fn wrong_kind(&self, best: Option<&Reading>) -> Option<Failure> {
         let is_doubtful = |position: &usize| {
             let mut groups = best.iter().flat_map(|reading| &reading.groups);
             let group = groups.find(|group| group.positions.contains(position));
@@ -175,7 +195,7 @@ impl Adviser<'_> {
     }
 
     /// `rest` are the positions of the other arguments. `is_in_place` says whether the name stands where the command takes one.
-    fn advice_for(&self, meaning: &WordMeaning, rest: &[usize], is_in_place: bool) -> Option<String> {
+    fn advice_for(&self, meaning: &WordMeaning, rest: &[usize], is_in_place: bool) -> Option<Failure> {
         let what = match meaning.kind {
             NamedKind::Image => "an image",
             NamedKind::Removed => "in the trash",
@@ -186,7 +206,14 @@ impl Adviser<'_> {
             NamedKind::Path => return self.advice_for_path(&meaning.text, rest),
         };
 
-        let advice = self.other_command(meaning, rest).or_else(|| self.with_flag(meaning, rest));
+        let introduction = format!("{} is {what}:", meaning.name());
+
+        let advice = self.other_command(meaning, rest);
+        if advice.is_none()
+            && let Some(offer) = self.with_flag(meaning, rest)
+        {
+            return Some(with_correction(self.failure, &introduction, offer));
+        }
 
         // `/logout alice` has one word too many, and is not about her photos.
         let is_main_kind = matches!(meaning.kind, NamedKind::Image | NamedKind::Removed | NamedKind::Album);
@@ -195,7 +222,7 @@ impl Adviser<'_> {
             None if is_in_place || (rest.is_empty() && is_main_kind) => way_to_look_at(meaning)?,
             None => return None,
         };
-        Some(format!("{} is {what}: {advice}", meaning.name()))
+        Some(with_hint(self.failure, format!("{introduction} {advice}")))
     }
 
     fn other_command(&self, meaning: &WordMeaning, rest: &[usize]) -> Option<String> {
@@ -269,7 +296,7 @@ impl Adviser<'_> {
     }
 
     /// `/filter ~/Pictures/a.jpg sepia`
-    fn advice_for_path(&self, path: &str, rest: &[usize]) -> Option<String> {
+    fn advice_for_path(&self, path: &str, rest: &[usize]) -> Option<Failure> {
         let is_plainly_path = file_extension(path).is_some() || path.contains(std::path::is_separator);
         let wants_images =
             self.grammar.takes(Thing::Image) || (self.line.name == "get-images" && rest.is_empty());
@@ -283,12 +310,13 @@ impl Adviser<'_> {
             let advice = format!("that is a path on this computer, and {add} adds it to the album");
 
             // The node's hint stays, because the album may have the file under another name.
-            return match self.failure.code {
+            let hint = match self.failure.code {
                 _ if self.grammar.deletes => None,
                 Code::NotFound if self.failure.suggests_name() => Some(self.beside_suggestion(advice)),
                 Code::NotFound => Some(format!("{}; {advice}", self.failure.hint)),
                 _ => self.grammar.slots.is_empty().then_some(advice),
             };
+            return hint.map(|hint| with_hint(self.failure, hint));
         };
 
         let word_at = |position: &usize| match rest.contains(position) {
@@ -299,7 +327,8 @@ impl Adviser<'_> {
         arguments.dedup();
 
         let offer = self.line.offer(&arguments, &[]);
-        self.grammar.takes(Thing::Image).then(|| format!("an image is named without its folder: {offer}"))
+        let failure = with_correction(self.failure, "an image is named without its folder:", offer);
+        self.grammar.takes(Thing::Image).then_some(failure)
     }
 
     /// `/info *.jpg`. These commands take only one image, and others do the same for several.
@@ -335,7 +364,7 @@ impl Adviser<'_> {
     }
 
     /// `/getImages *.jpg`
-    fn pattern_for_list(&self) -> Option<String> {
+    fn pattern_for_list(&self) -> Option<Failure> {
         let takes_pattern = self.line.takes_flag("name") && !self.line.has_flag("name");
         if !self.grammar.slots.is_empty() || !takes_pattern {
             return None;
@@ -350,7 +379,7 @@ impl Adviser<'_> {
         };
         let offer = self.line.offer(&[], &[flag_with_value("name", &pattern)]);
         let has_other_hint = self.failure.suggests_name();
-        (!has_other_hint).then(|| format!("--name chooses images by name: {offer}"))
+        (!has_other_hint).then(|| with_correction(self.failure, "--name chooses images by name:", offer))
     }
 
     /// `/invite bob`. The node does not know who has an account, or which albums other people have.
@@ -387,19 +416,20 @@ impl Adviser<'_> {
     }
 
     /// `/tag Summer in Rome a.jpg`
-    fn missing_quotes(&self, best: &Reading) -> Option<String> {
+    fn missing_quotes(&self, best: &Reading) -> Option<Failure> {
         let joins = |fit| best.groups.iter().any(|group| group.is_joined && group.fit == fit);
         let values: Vec<&str> = best.values().into_iter().map(without_curly_quotes).collect();
         let offer = self.line.offer(&values, &[]);
 
         if joins(Fit::Guessed) {
-            return Some(self.beside_suggestion(format!("a new name with spaces needs quotes: {offer}")));
+            return Some(self.correction_beside_suggestion("a new name with spaces needs quotes:", offer));
         }
 
         // The failure's own hint is about one word of the name, and so would suggest something else.
         let is_about_name =
             joins(Fit::Unknown) || (best.joins_words() && self.failure.code == Code::NotFound);
-        is_about_name.then(|| format!("check the spelling, and put a name with spaces in quotes: {offer}"))
+        let hint = format!("check the spelling, and put a name with spaces in quotes: {offer}");
+        is_about_name.then(|| with_hint(self.failure, hint))
     }
 }
 

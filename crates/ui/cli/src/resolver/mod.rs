@@ -9,7 +9,8 @@
 //! | `/info gone.jpg` | the failure says who removed the image, and offers `/restore` |
 //! | `/rateImage my photo.jpg 4` | the words `rateImage`, `my photo.jpg` and `4`, which the door then carries out |
 //! | `/removeImage my photo.jpg` | the line with quotes is offered, because the command deletes or the words have two readings |
-//! | `/getImages trip`, `/rateImage 4 a.jpg` | the line that was probably meant is offered |
+//! | `/rateImage 4 a.jpg`, `/filter sepia a.jpg` | the words in the right order, which the door then carries out |
+//! | `/getImages trip`, `/removeImage lake` | the line that was probably meant is offered |
 //! | `/filter a.jpg sepai and blur` | the failure names the step that is wrong, and offers the corrected line |
 //! | anything else | the failure stays as it is |
 //!
@@ -27,11 +28,11 @@ mod line;
 mod readings;
 mod recipes;
 
-use self::advice::Adviser;
+use self::advice::{Adviser, with_correction, with_hint};
 use self::grammar::{Grammar, Slot, Thing};
 use self::knowledge::Knowledge;
 use self::line::Line;
-use self::readings::{Reader, Reading};
+use self::readings::{Fit, Reader, Reading};
 use crate::cli::names::Spelling;
 use commands_core::control::Control;
 use commands_core::prelude::*;
@@ -47,7 +48,7 @@ pub struct RefusedLine {
 
 /// What the words have turned out to mean.
 enum Verdict {
-    /// These words say the same with quotes.
+    /// These words say the same with quotes, or in the right order.
     Run(Vec<String>),
     Refuse(Failure),
 }
@@ -129,9 +130,8 @@ impl RefusedLine {
         }
 
         let adviser = Adviser { line, grammar: &self.grammar, knowledge, failure };
-        let with_hint = |hint| Verdict::Refuse(Failure { hint, ..failure.clone() });
         if let Some(hint) = adviser.pattern_for_one_image() {
-            return Some(with_hint(hint));
+            return Some(Verdict::Refuse(with_hint(failure, hint)));
         }
 
         let wrong_recipe =
@@ -141,7 +141,7 @@ impl RefusedLine {
             let rival = readings.get(1).filter(|other| best.is_rivalled_by(other));
             let is_as_typed = !best.joins_words() && rival.is_none();
             return if is_as_typed {
-                wrong_recipe()
+                self.missing_extension(best, failure).map(Verdict::Refuse).or_else(wrong_recipe)
             } else {
                 Some(self.judge_readings(line, best, rival, failure))
             };
@@ -151,7 +151,60 @@ impl RefusedLine {
         if self.has_unknown_flag_value(knowledge) {
             return None;
         }
-        wrong_recipe().or_else(|| adviser.hint(best).map(with_hint))
+        if let Some(words) = self.with_value_last(best, knowledge) {
+            return Some(Verdict::Run(words));
+        }
+        wrong_recipe().or_else(|| adviser.better_failure(best).map(Verdict::Refuse))
+    }
+
+    /// The words of `/rateImage 4 a.jpg` in the right order. `typed` is their best reading in the order in which they stand.
+    fn with_value_last(&self, typed: Option<&Reading>, knowledge: &Knowledge) -> Option<Vec<String>> {
+        // Free text, a new name or a path could as well be a misspelt image. The commands with these values share nothing.
+        let [images, value @ Slot::One(Thing::Stars | Thing::Degrees | Thing::Recipe)] =
+            self.grammar.slots[..]
+        else {
+            return None;
+        };
+        let last_typed = typed.and_then(|reading| reading.groups.last());
+        let ends_with_value = last_typed.is_some_and(|group| group.fit != Fit::Unknown);
+        if self.grammar.deletes || ends_with_value {
+            return None;
+        }
+
+        let readings =
+            Reader::new(&self.line, knowledge).best_readings(&[value, images], &self.line.arguments);
+        let best = readings.first().filter(|best| best.is_certain() && best.removed_image().is_none())?;
+        let position = *best.groups.first()?.positions.first()?;
+
+        // Beside an image `sepia.jpg`, the first word of `/filter sepia a.jpg` has a second meaning.
+        let may_be_image = knowledge.meaning(&self.line.words[position], NamedKind::Image).is_some();
+        let has_rival = readings.get(1).is_some_and(|other| best.is_rivalled_by(other));
+        if best.groups.len() < 2 || may_be_image || has_rival {
+            return None;
+        }
+
+        // No words before the first argument are joined, so it keeps its position.
+        let mut words = self.line.with_reading(best);
+        words[position..].rotate_left(1);
+        Some(words)
+    }
+
+    /// For `/removeImage lake`. Only commands that delete nothing add the extension themselves.
+    fn missing_extension(&self, reading: &Reading, failure: &Failure) -> Option<Failure> {
+        let is_short = reading.groups.iter().any(|group| group.fit == Fit::Short);
+        if !self.grammar.deletes || !is_short || failure.code != Code::NotFound {
+            return None;
+        }
+
+        let message = "this command removes something, so a name needs its extension";
+        let explained = Failure::new(failure.code, message, "\0/getImages lists the whole names");
+
+        // A name that fits several images has stayed short.
+        let names = reading.values();
+        if names == self.line.words_at(&self.line.arguments) {
+            return Some(explained);
+        }
+        Some(with_correction(&explained, "nothing was done; type", self.line.offer(&names, &[])))
     }
 
     fn has_unknown_flag_value(&self, knowledge: &Knowledge) -> bool {
@@ -176,8 +229,8 @@ impl RefusedLine {
         let changes_album = kind == NamedKind::Album && self.was_sent;
 
         if self.grammar.deletes || is_ambiguous || changes_album {
-            let hint = format!("put the name in quotes: {}", joined_line.offer_as_it_is());
-            return Some(Verdict::Refuse(Failure { hint, ..failure.clone() }));
+            let offer = joined_line.offer_as_it_is();
+            return Some(Verdict::Refuse(with_correction(failure, "put the name in quotes:", offer)));
         }
         Some(Verdict::Run(joined_line.words))
     }
@@ -203,18 +256,18 @@ impl RefusedLine {
     ) -> Verdict {
         let offer = line.offer(&best.values(), &[]);
 
-        let (message, hint) = match rival {
-            None if !self.grammar.deletes => return Verdict::Run(line.with_reading(best)),
-            None => (
-                "this command removes something, so a name with spaces needs quotes",
-                format!("nothing was done; type {offer}"),
-            ),
-            Some(rival) => (
-                "these words can be read in two ways",
-                format!("nothing was done; type {offer}, or {}", line.offer(&rival.values(), &[])),
-            ),
-        };
-        Verdict::Refuse(Failure::new(failure.code, message, hint))
+        match rival {
+            None if !self.grammar.deletes => Verdict::Run(line.with_reading(best)),
+            None => {
+                let message = "this command removes something, so a name with spaces needs quotes";
+                let explained = Failure::new(failure.code, message, "");
+                Verdict::Refuse(with_correction(&explained, "nothing was done; type", offer))
+            }
+            Some(rival) => {
+                let hint = format!("nothing was done; type {offer}, or {}", line.offer(&rival.values(), &[]));
+                Verdict::Refuse(Failure::new(failure.code, "these words can be read in two ways", hint))
+            }
+        }
     }
 }
 

@@ -2,17 +2,20 @@
 //! that is wrong, whichever word came last.
 
 use filters::RecipeError;
-use filters::vocabulary;
+use filters::vocabulary::{self, Lengths};
 
+use super::advice::with_correction;
 use super::grammar::{Grammar, Slot, Thing};
 use super::knowledge::Knowledge;
 use super::line::Line;
 use super::readings::Reader;
-use commands_core::arguments::recipe_words::{failure_of, first_filter};
+use commands_core::arguments::offered_line::flag_with_value;
+use commands_core::arguments::recipe_words::{failure_of, first_filter, has_likely_correction};
 use commands_core::arguments::spaced_names::{NAME_WORDS_MAX, file_extension};
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::looks_like_pattern;
 use editing_commands::editing::generated_background::BackgroundWish;
+use status_commands::meanings::NamedKind;
 
 /// `None` if the command takes no recipe, or if the fault seems to lie elsewhere.
 pub(super) fn explain_wrong_recipe(
@@ -44,22 +47,50 @@ pub(super) fn explain_wrong_recipe(
         return None;
     }
 
-    // Such a word may just as well be the mistyped name of another image.
+    if let Some(offer) = with_name_of_version(line, &reading.values(), &words, knowledge) {
+        let explained = Failure::new(failure.code, "the name of the new version needs --as", "");
+        return Some(with_correction(&explained, "type", offer));
+    }
+
+    // Such a word may just as well be the mistyped name of another image, if the command has found a recipe after it.
     if let RecipeError::UnknownFilter { name, .. } = &misread.error {
         let looks_like_image = file_extension(name).is_some() || looks_like_pattern(name);
         let is_first_of_several = words.len() > 1 && first_word.contains(name.as_str());
-        let suggests_image = failure.code == Code::NotFound && failure.suggests_name();
+        let is_missing_image =
+            failure.code == Code::NotFound && (!has_likely_correction(&misread) || failure.suggests_name());
 
-        if looks_like_image || (is_first_of_several && (misread.meant_word.is_none() || suggests_image)) {
+        if looks_like_image || (is_first_of_several && is_missing_image) {
             return None;
         }
     }
 
     let mut explained = Failure { code: failure.code, ..failure_of(&misread) };
-    if let Some(recipe) = &misread.meant_recipe {
+    if let Some(recipe) = misread.meant_recipe.as_ref().filter(|_| has_likely_correction(&misread)) {
         let mut arguments = reading.values();
         arguments.push(recipe.as_str());
-        explained.hint = format!("{} Then type {}", explained.hint, line.offer(&arguments, &[]));
+        let introduction = format!("{} Then type", explained.hint);
+        explained = with_correction(&explained, &introduction, line.offer(&arguments, &[]));
     }
     Some(explained)
+}
+
+/// The line to offer for `/filter a.jpg sepia out.jpg`. `words` are those after the images.
+fn with_name_of_version(
+    line: &Line,
+    images: &[&str],
+    words: &[&str],
+    knowledge: &Knowledge,
+) -> Option<String> {
+    let [image] = images else { return None };
+    let (name, recipe_words) = words.split_last()?;
+
+    let is_new_name = file_extension(name).is_some()
+        && check::image_name(name).is_ok()
+        && knowledge.meaning(name, NamedKind::Image).is_none();
+    if !is_new_name || line.name != "filter" || line.has_flag("as") {
+        return None;
+    }
+
+    let recipe = vocabulary::read(recipe_words).ok()?.text(Lengths::LeftOut);
+    Some(line.offer(&[*image, recipe.as_str()], &[flag_with_value("as", name)]))
 }

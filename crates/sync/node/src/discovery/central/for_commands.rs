@@ -83,7 +83,8 @@ pub fn client_failure(error: ClientError) -> Failure {
 
     // The central's protocol has no field for this. It fixes how such a hint begins.
     let suggests_name = refusal.hint.starts_with(central::proto::SIMILAR_NAME_HINT);
-    let hint = messages::Hint { text: refusal.hint, suggests_name };
+    let cause = suggests_name.then_some(messages::Cause::SimilarName);
+    let hint = messages::Hint { text: refusal.hint, cause };
 
     Failure { retry_after_ms: refusal.retry_after_ms, ..Failure::new(code, refusal.message, hint) }
 }

@@ -190,8 +190,8 @@ pub fn image_named(album: &Album, name: &str) -> Result<ImageView, Failure> {
             };
             let failure =
                 Failure::new(Code::NotFound, format!("no image {name:?} in {}", album.name()), hint);
-            let cause =
-                messages::Cause::NoImage { name: name.to_owned(), has_similar_name: failure.suggests_name() };
+            let similar_name = failure.misspelling().map(|(_, meant)| meant.to_owned());
+            let cause = messages::Cause::NoImage { name: name.to_owned(), similar_name };
             Err(failure.caused_by(cause))
         }
     }

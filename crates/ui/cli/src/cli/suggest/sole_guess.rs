@@ -1,9 +1,10 @@
-//! Finds the one line that a wrong line can mean. The prompt carries that out if it only reads.
+//! Finds the one line that a wrong line can mean. The prompt carries that out if it only reads, and else puts it into the input.
 
 use super::Suggester;
 use super::arguments::with_arguments;
 use crate::cli::names::{Spelling, to_camel_case};
-use crate::cli::parse::parser_for;
+use crate::cli::parse::{parse_line, parser_for};
+use crate::cli::properties::commands_asking_for_password;
 use crate::cli::{aliases, command_line};
 use commands_core::selection::image_choice::looks_like_pattern;
 
@@ -11,13 +12,25 @@ use commands_core::selection::image_choice::looks_like_pattern;
 pub fn sole_guess(words: &[String]) -> Option<Vec<String>> {
     let words: Vec<&str> = words.iter().map(String::as_str).collect();
     let (first, arguments) = words.split_first()?;
-    if arguments.iter().any(|word| word.starts_with('-')) {
-        return None;
-    }
 
     let parser = parser_for(Spelling::Slash);
     let suggester = Suggester::new(parser);
     let command = parser.find_subcommand(aliases::resolve(first)).map(clap::Command::get_name);
+
+    // Suggestions have no flags, and nothing that might be a password. In such a line only the name is corrected.
+    let has_flags = arguments.iter().any(|word| word.starts_with('-'));
+    if command.is_none()
+        && let [name] = &suggester.for_word(first)[..]
+        && (has_flags || commands_asking_for_password().contains(name))
+    {
+        let mut guess = vec![to_camel_case(name)];
+        guess.extend(arguments.iter().map(|word| (*word).to_owned()));
+        return (arguments.is_empty() || parse_line(&guess).is_ok()).then_some(guess);
+    }
+    if has_flags {
+        return None;
+    }
+
     let of_two_words = arguments.first().and_then(|second| suggester.for_two_words(first, second));
 
     let (suggestions, arguments) = match (command, of_two_words, arguments) {
@@ -34,7 +47,8 @@ pub fn sole_guess(words: &[String]) -> Option<Vec<String>> {
     // A line that drops a typed word, or still has a placeholder such as NAME, is not what was asked for.
     let is_kept = |typed: &&str| guess.iter().any(|word| word.ends_with(*typed));
     let is_placeholder = |word: &String| {
-        word.chars().all(|letter| letter.is_ascii_uppercase()) && !arguments.contains(&word.as_str())
+        word.chars().all(|letter| letter.is_ascii_uppercase() || letter == '-')
+            && !arguments.contains(&word.as_str())
     };
     if !arguments.iter().all(is_kept) || guess.iter().any(is_placeholder) {
         return None;
@@ -59,10 +73,15 @@ mod tests {
             ("clock", "getOrSet"),
             ("ls *.jpg", "getImages --name *.jpg"),
             ("list members", "members"),
+            ("create trip", "createAlbum trip"),
+            ("getimges --sort name", "getImages --sort name"),
+            ("regsiter alice", "register alice"),
         ] {
             assert_eq!(guess(typed).as_deref(), Some(meant));
         }
-        for typed in ["photos", "xyzzy", "whoami really", "star", "redo", "ls trip", "who --json"] {
+        for typed in
+            ["photos", "xyzzy", "whoami really", "star", "msg", "redo", "ls trip", "regsiter alice secret"]
+        {
             assert_eq!(guess(typed), None, "{typed}");
         }
     }

@@ -60,7 +60,7 @@ pub(super) const OTHER_WORDS: &[(&str, &[&str])] = &[
     // Other people.
     ("share", &["invite", "guest-link", "publish"]),
     ("clone accept joinalbum", &["join CODE", "enter-album"]),
-    ("send", &["say TEXT-FOR-ALL-MEMBERS", "add-image", "invite"]),
+    ("send", &["guest-link PHOTO", "add-user USER", "say TEXT-FOR-ALL-MEMBERS"]),
     ("television cast chromecast airplay dlna", &["tv"]),
     ("who users friends", &["members"]),
     ("uninvite unshare kick ban", &["remove-user", "invite --cancel NUMBER"]),
