@@ -213,7 +213,7 @@ fn the_one_line_that_was_meant_stands_in_the_input() {
 
     for (typed, meant, reply) in [
         ("/rate laek.bmp 4", "/rate lake.bmp 4", "rated lake.bmp 4"),
-        ("/tag lake.bmp water", "/tag water lake.bmp", "tagged"),
+        ("/tag lake.bmp water", "/tag water lake.bmp", "tag water on lake.bmp"),
         ("/ls --revrse", "/ls --reverse", "lake.bmp"),
         ("/rm lake", "/removeImage lake.bmp", "removed lake.bmp"),
     ] {
