@@ -259,3 +259,57 @@ fn every_offered_command_has_its_mark() {
     assert!(marked_count > 500, "only {marked_count} marks were found");
     assert!(offences.is_empty(), "{}", offences.join("\n"));
 }
+
+/// The text after each mark of a string literal, up to the next mark. A word of its own stands for each `{…}`.
+#[cfg(unix)]
+fn marked_offers(literal: &str) -> Vec<String> {
+    let text = literal.trim_matches('"').replace("={", " {");
+    let parts = text.split('{').map(|part| part.split_once('}').map_or(part, |(_, after)| after));
+    let text = parts.collect::<Vec<_>>().join(&format!(" {} ", testkit::offers::UNKNOWN));
+
+    let offers = text.split("\\0/").skip(1).filter(|offer| offer.starts_with(char::is_alphabetic));
+    offers.map(str::to_owned).collect()
+}
+
+#[test]
+#[cfg(unix)]
+fn a_wrong_offer_is_found_and_prose_is_none() {
+    let fault_count = |literal: &str| {
+        marked_offers(literal).iter().filter_map(|offer| testkit::offers::fault_of(offer)).count()
+    };
+
+    for good in [
+        r"\0/restore brings it back, and \0/log shows the deletion's ID",
+        r"\0/rateImage NAME STARS; \0/setDate --to gives a date",
+        r"\0/getImages --limit={count} lists them (\0/holders --copies 0{flag})",
+    ] {
+        assert_eq!(fault_count(good), 0, "{good}");
+    }
+    for bad in [
+        r"\0/noSuchCommand lists them",
+        r"\0/setRole {user} owner --no-such-flag does it",
+        r"\0/log --limit 1x",
+        r"\0/logout a.jpg",
+    ] {
+        assert_eq!(fault_count(bad), 1, "{bad}");
+    }
+}
+
+#[test]
+#[cfg(unix)]
+fn the_parser_understands_every_offered_command() {
+    let mut faults = Vec::new();
+    let mut checked_count = 0;
+
+    for (path, code) in shipped_code() {
+        let before_tests = code.split("\nmod tests {").next().unwrap();
+
+        for offer in string_literals(before_tests).into_iter().flat_map(marked_offers) {
+            faults.extend(testkit::offers::fault_of(&offer).map(|fault| format!("{path}: {fault}")));
+            checked_count += 1;
+        }
+    }
+
+    assert!(checked_count > 500, "only {checked_count} offers were found");
+    assert!(faults.is_empty(), "{}", faults.join("\n"));
+}

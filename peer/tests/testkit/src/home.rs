@@ -13,7 +13,7 @@ use serde_json::Value;
 use crate::in_process::{ProgramThread, Start};
 use crate::output::Capture as _;
 use crate::waiting::{FIRST_PAUSE, poll};
-use crate::{Up, World, lan_address, periods, program};
+use crate::{Up, World, lan_address, offers, periods, program};
 
 /// One person's home.
 #[derive(Clone)]
@@ -166,6 +166,10 @@ impl Home<'_> {
             ["\0/", "\0calotype", r"\u0000/", r"\u0000calotype"].iter().any(|mark| text.contains(mark))
         };
         assert!(!has_mark(&run.out) && !has_mark(&run.err), "{run:?}");
+
+        // And that each command which a hint offers is understood.
+        let faults = offers::faults_of_hints(&run.err);
+        assert!(faults.is_empty(), "a hint offers what the parser refuses: {faults:?} in {run:?}");
         run
     }
 

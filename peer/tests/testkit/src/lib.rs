@@ -23,6 +23,7 @@ mod control;
 mod home;
 mod in_process;
 pub mod namespace;
+pub mod offers;
 pub mod output;
 pub mod periods;
 mod program;
