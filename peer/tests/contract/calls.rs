@@ -143,6 +143,7 @@ pub(crate) const CALLS: &[Call] = &[
     call("restore", &["b.bmp"], &["a.bmp"]),
     call("undo", &[], &["00000000"]),
     call("log", &[], &["--by", "nobody"]),
+    call("conflicts", &[], NOWHERE),
     call("diff", &["alice"], &["nobody"]),
     call("storage", &[], &["limit", "much"]),
     call("holders", &["a.bmp"], &["nowhere.jpg"]),

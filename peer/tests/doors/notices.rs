@@ -135,7 +135,7 @@ fn ten_thousand_collisions_in_one_sync_give_one_notice() {
     bob.ok(&["caption", "*", "Dusk"]);
     alice.ok(&["online"]);
     let expected =
-        "10,000 of your changes in trip do not show; calotype log --overruled --album=trip lists them";
+        "10,000 of your changes in trip lost a conflict; calotype conflicts --album=trip lists them";
     assert_eq!(answer(&server, 200).1, expected);
 
     // Notices keep their order, so a second one about the captions would come before this.

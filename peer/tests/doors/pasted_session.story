@@ -116,7 +116,7 @@ trip: merged with alice and carol
   went  bob added casa-mila.webp
   went  bob captioned canyon-wren.webp "Wren" (lost a conflict: meanwhile alice
     changed canyon-wren.webp too)
-1 of your changes in trip does not show; see /info --album=trip canyon-wren.webp
+1 of your changes in trip lost a conflict; see /info --album=trip canyon-wren.webp
 bob@trip (2 peers) > /why casa-mila.webp
 casa-mila.webp is in trip: bob added it while alice removed what was there
    2027-01-04 11:56  alice added it, 61.8 kB (device f70b1fa3, dot alice/f70b:5)

@@ -258,8 +258,8 @@ fn a_version_whose_original_was_removed_meanwhile_is_not_lost() {
         bob > /log --graph
         ○ ... cat.sepia.jpg ... (meanwhile alice removed the original)
         ! lost a conflict
-        bob > /log --overruled
-        nothing happened
+        bob > /conflicts
+        no conflicts
         bob > /status
         ! of your changes
         alice > /trash

@@ -10,6 +10,7 @@ pub static FEATURE: FeatureEntry = FeatureEntry {
         Entry::command::<history::get_or_set::GetOrSet>(Group::Images),
         Entry::command::<history::undo::Undo>(Group::History),
         Entry::command::<history::log::Log>(Group::History),
+        Entry::typed::<history::conflicts::Conflicts>("conflicts", Group::History),
         Entry::command::<history::why::Why>(Group::History),
         Entry::command::<history::diff::Diff>(Group::History),
         Entry::typed::<purge::trash::Arguments>("trash", Group::History),

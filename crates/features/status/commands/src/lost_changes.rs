@@ -34,7 +34,7 @@ pub fn lines(node: &Snapshot, stored_op_counts: &[(AlbumId, u64)]) -> String {
                 [OverruledWork { name: Some(name), count: 1, .. }] => {
                     format!("\0/info --album={label} {}", as_argument(name))
                 }
-                _ => format!("\0/log --overruled --album={label}"),
+                _ => format!("\0/conflicts --album={label}"),
             };
             offers.push_str(&format!("see {offer}\n"));
         }

@@ -44,12 +44,13 @@ impl NotShown {
     /// One line, in which `prefix` stands before the command. The gallery knows this news by its first words.
     pub fn text(&self, prefix: &str) -> String {
         let (verb, them) = if self.count == 1 { ("does", "it") } else { ("do", "them") };
+        let fate = if self.on_hold == 0 { "lost a conflict".to_owned() } else { format!("{verb} not show") };
         let album_flag = format!("--album={}", terminal::quote_if_needed(&self.label));
 
         let advice = if self.count == self.on_hold {
             format!("{prefix}held {album_flag} lists {them}")
         } else if self.images.is_empty() {
-            format!("{prefix}log --overruled {album_flag} lists {them}")
+            format!("{prefix}conflicts {album_flag} lists {them}")
         } else {
             let offer = |name: &String| format!("{prefix}info {album_flag} {}", terminal::as_argument(name));
             let offers: Vec<String> = self.images.iter().map(offer).collect();
@@ -57,7 +58,7 @@ impl NotShown {
         };
 
         let count = human::group_digits(self.count);
-        format!("{count} of your changes in {} {verb} not show; {advice}", shorten(&self.album, 60))
+        format!("{count} of your changes in {} {fate}; {advice}", shorten(&self.album, 60))
     }
 }
 

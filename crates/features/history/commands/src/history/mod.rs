@@ -1,5 +1,6 @@
 //! Commands that show an album's history, and take things back.
 
+pub mod conflicts;
 pub mod diff;
 pub mod get_or_set;
 pub mod last_change;

@@ -87,7 +87,7 @@ fn the_prompt_tells_once_and_does_not_call_a_photo_removed_that_stays() {
     prompt.until("the prompt", |screen| screen.has("bob@trip"));
 
     apart(&world, "/removeImage b.bmp\n/caption a.bmp Dawn", "/addImage photos/b.bmp\n/caption a.bmp Dusk");
-    prompt.until("the news", |screen| screen.has("1 of your changes in trip does not show"));
+    prompt.until("the news", |screen| screen.has("1 of your changes in trip lost a conflict"));
     alice.ok(&["say", "the end"]);
     prompt.until("the chat line", |screen| screen.has("the end"));
     prompt.types("\x04");
@@ -99,7 +99,7 @@ fn the_prompt_tells_once_and_does_not_call_a_photo_removed_that_stays() {
     // What happens while no prompt is open is told by the next one.
     apart(&world, "/caption c.bmp Dawn", "/caption c.bmp Dusk");
     Person::sit(&world, "bob")
-        .until("the count", |screen| screen.has("2 of your changes in trip do not show"));
+        .until("the count", |screen| screen.has("2 of your changes in trip lost a conflict"));
 }
 
 #[test]
@@ -114,11 +114,13 @@ fn lost_changes_are_named_and_can_be_listed_alone() {
     assert!(marked.len() == 1 && marked[0].contains("went") && marked[0].contains("a.bmp"), "{summary}");
 
     let status = bob.ok(&["status"]);
-    assert!(status.contains("does not show; see calotype info --album=trip a.bmp"), "{status}");
+    assert!(status.contains("lost a conflict; see calotype info --album=trip a.bmp"), "{status}");
     assert!(bob.ok(&["info", "--album=trip", "a.bmp"]).contains("Dusk"));
 
     let listed = bob.ok(&["log", "--overruled"]);
     assert!(listed.lines().count() == 1 && listed.contains("lost a conflict"), "{listed}");
+    assert!(listed.contains("a.bmp: bob wrote \"Dusk\""), "{listed}");
+    assert_eq!(bob.ok(&["conflicts"]), listed);
     assert_eq!(bob.ok(&["log", "--overruled", "--image", "b.bmp"]), "");
 
     // A fourth photo is one too many to name.
@@ -129,7 +131,7 @@ fn lost_changes_are_named_and_can_be_listed_alone() {
     apart(&world, &captions("Dawn"), &captions("Dusk"));
 
     let status = bob.ok(&["status"]);
-    assert!(status.contains("calotype log --overruled --album=trip lists them"), "{status}");
+    assert!(status.contains("calotype conflicts --album=trip lists them"), "{status}");
     assert_eq!(bob.ok(&["log", "--overruled", "--album=trip"]).lines().count(), 4);
 }
 

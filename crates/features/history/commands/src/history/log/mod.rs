@@ -32,7 +32,7 @@ use commands_core::selection::select::{parse_count, users_named};
 /// change that is on hold, and a cross marks one that lost a conflict.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
-  calotype log --limit 20
+  calotype log
   calotype log --by bob --image sunset.jpg
   /log --graph")]
 pub struct Log {
@@ -77,6 +77,9 @@ pub struct History {
     /// Changes that do not show because they lost a conflict.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub overruled: Vec<OverruledWork>,
+    /// Whether only the changes that do not show were asked for.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub only_conflicts: bool,
     /// With `--overruled`: for each command by its id, what it has lost. A command may have done much more.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub lost: BTreeMap<String, String>,
@@ -244,6 +247,7 @@ impl Log {
             more: commands_left.next().is_some(),
             archived_from: None,
             overruled,
+            only_conflicts: self.overruled,
             lost,
             without_original,
             inherited,
@@ -308,6 +312,7 @@ impl Show for History {
             ]
         };
         let notes = match (self.entries.len() as u64, self.more) {
+            (0, _) if self.only_conflicts && self.offset == 0 => "no conflicts\n".to_owned(),
             (0, _) => "nothing happened yet that matches\n".to_owned(),
             (shown, true) => {
                 format!("there is more; --offset {} shows it\n", self.offset.saturating_add(shown))
