@@ -1,7 +1,7 @@
 //! The words that neither the help nor a message may use. Both test programs include this file.
 
 /// Words that the manual does not use, each with what to write instead.
-const RETIRED_WORDS: [(&str, &str); 13] = [
+const RETIRED_WORDS: [(&str, &str); 16] = [
     ("machine", "computer"),
     ("machines", "computers"),
     ("film", "video"),
@@ -15,6 +15,9 @@ const RETIRED_WORDS: [(&str, &str); 13] = [
     ("overruled", "lost a conflict"),
     ("call back", "cancel"),
     ("let out", "approve"),
+    ("mended", "corrected"),
+    ("so already", "unchanged"),
+    ("made apart", "concurrent"),
 ];
 
 /// The words of a text in lower case, each with one space on either side. A flag such as `--overruled` stays one word.

@@ -191,6 +191,9 @@ fn what_the_shell_offers_for_another_album_works_there() {
             let album = format!("'old {line_number} {index}'");
             fill_album(&alice, &album);
 
+            // A home shows each tip only once.
+            std::fs::write(world.path("alice").join("tips"), "").unwrap();
+
             let typed = format!("--home alice --color never {}", line.replace("ALBUM", &album));
             let (shown, _) =
                 Person::start(&pasted(&world, &command_line::split(&typed).unwrap()), 400, 40).last();
@@ -232,10 +235,10 @@ fn undo_at_the_prompt_takes_back_its_last_change_in_any_album() {
         ("/say --album older oops", "oops"),
         ("/undo", "removed \"oops\" from the chat of older"),
         ("/undo", "undid in trip: rated"),
-        ("/undo", "/undo goes one step further back"),
+        ("/undo", "undid in old"),
         // What was taken back in the offered way is not taken back twice.
         ("/rateImage new.bmp 2", "rated new.bmp"),
-        ("/caption --album old a.bmp hello", "/undo --album old takes it back"),
+        ("/caption --album old a.bmp hello", "old: captioned"),
         ("/undo --album old", "undid in old: captioned"),
         ("/undo", "undid in trip: rated"),
     ] {

@@ -36,7 +36,7 @@ fn a_contributor_who_adds_a_member_is_told_whom_to_ask() {
 }
 
 #[test]
-fn a_tip_comes_once_and_the_offer_to_undo_always() {
+fn a_tip_comes_once_and_the_offer_to_undo_a_removal_always() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);
     world.image("a.bmp", 1);
@@ -55,6 +55,30 @@ fn a_tip_comes_once_and_the_offer_to_undo_always() {
         alice.blank();
         alice.does(&format!("/rm {name}"), "Next: /undo brings it back");
     }
+}
+
+#[test]
+fn the_shell_teaches_once_too_and_a_terminal_gets_the_brief_reply() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    world.image("a.bmp", 1);
+    alice.ok(&["add-image", "a.bmp"]);
+    let shown = |line: &str| {
+        let words: Vec<&str> = ["--color", "never"].into_iter().chain(line.split(' ')).collect();
+        Person::start(&alice.command(&words), 200, 24).last().0
+    };
+
+    // A pipe shows no tip, and so uses none up.
+    alice.ok(&["caption", "a.bmp", "Noon"]);
+    assert!(shown("caption a.bmp Dawn").contains("Next: calotype undo"));
+    assert!(!shown("caption a.bmp Dusk").contains("Next:"));
+    assert!(shown("caption a.bmp Night -v").contains("Next: calotype undo"));
+
+    let rated = shown("rate a.bmp 3");
+    assert!(rated.contains("rated a.bmp 3 stars in trip") && !rated.contains("average"), "{rated}");
+    let status = shown("status");
+    assert!(status.contains("exists only here") && !status.contains("add-vault"), "{status}");
 }
 
 #[test]

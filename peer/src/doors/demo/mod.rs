@@ -68,7 +68,7 @@ const STEPS: [StepText; 11] = [
     },
     StepText {
         title: "A partition: both sides go on, then meet",
-        proves: "edits made apart merge without a leader, and a conflict loses nothing.",
+        proves: "concurrent edits merge without a leader, and a conflict loses nothing.",
     },
     StepText {
         title: "A crash: bob is killed with the central in him",

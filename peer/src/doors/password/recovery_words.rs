@@ -29,10 +29,12 @@ pub(crate) fn read_recovery_words(source: &RecoveryWordsSource) -> Result<Secret
 
 /// The numbered words without the sentences around them, if the text is what `recovery-words` or `register` has printed.
 fn printed_words(text: &str) -> Option<Secret> {
-    let (_, after_heading) = text.split_once(RECOVERY_WORDS_HEADING.lines().next_back()?)?;
+    let (first_sentence, _) = RECOVERY_WORDS_HEADING.split_once('.')?;
+    let (_, rest) = text.split_once(first_sentence)?;
 
-    let lines = after_heading.trim_start().lines().map(str::trim);
-    let rows: Vec<&str> = lines.take_while(|line| line.starts_with(char::is_numeric)).collect();
+    let is_row = |line: &&str| line.starts_with(char::is_numeric);
+    let lines = rest.lines().map(str::trim).skip_while(|line| !is_row(line));
+    let rows: Vec<&str> = lines.take_while(is_row).collect();
     Some(Secret(rows.join(" ")))
 }
 
@@ -75,7 +77,7 @@ fn ask_recovery_words() -> Result<Secret, NoPassword> {
 /// can be pasted once more.
 fn add_line(words: &mut Vec<&'static str>, line: &str) -> Result<(), Failure> {
     let line = line.trim();
-    if line.is_empty() || RECOVERY_WORDS_HEADING.lines().any(|heading| heading == line) {
+    if line.is_empty() || line == RECOVERY_WORDS_HEADING {
         return Ok(());
     }
 
@@ -95,6 +97,13 @@ fn add_line(words: &mut Vec<&'static str>, line: &str) -> Result<(), Failure> {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn the_words_are_found_below_a_heading_that_goes_on_in_any_way() {
+        let text = "These 24 words bring your account back when all is lost.\nWrite them down.\n\n 1 a\n 2 b\n\nThe end";
+
+        assert_eq!(printed_words(text).unwrap().0, "1 a 2 b");
+    }
 
     #[test]
     fn words_from_any_editor() {

@@ -161,9 +161,9 @@ impl<'a> Prompt<'a> {
         let facts = self.prompt_facts().await.unwrap_or_default();
         match (&facts.user, &facts.album) {
             (None, _) => self.ui.print_message("Type \0/register NAME to begin, or \0/join CODE.\n"),
-            (_, None) => {
-                self.ui.print_message("Type \0/createAlbum NAME, \0/join CODE, or \0/list to see your albums.\n")
-            }
+            (_, None) => self
+                .ui
+                .print_message("Type \0/createAlbum NAME, \0/join CODE, or \0/list to see your albums.\n"),
             _ => {}
         }
     }

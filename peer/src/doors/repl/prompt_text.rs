@@ -52,7 +52,7 @@ fn format_state(facts: &PromptFacts) -> String {
     }
     // The central server, which has the accounts, cannot be reached.
     if facts.central == "down" {
-        parts.push("central away".to_owned());
+        parts.push("central down".to_owned());
     }
     parts.join(", ")
 }
@@ -92,7 +92,7 @@ mod tests {
         check(Some("alice"), Some("trip"), 3, 2, "connected", "alice@trip (3 peers, ↓2) > ");
         check(Some("alice"), Some("trip"), 1, 0, "connected", "alice@trip (1 peer) > ");
         check(Some("alice"), Some("trip"), 1, 9, "connected", "alice@trip (1 peer, ↓9, result 40 %) > ");
-        check(Some("alice"), Some("trip"), 0, 0, "down", "alice@trip (0 peers, central away) > ");
+        check(Some("alice"), Some("trip"), 0, 0, "down", "alice@trip (0 peers, central down) > ");
         check(Some("a\x1b[2J"), Some("t\u{202e}"), 0, 0, "none", "a[2J@t (0 peers) > ");
         // Narrow terminals, wide characters, long names.
         let narrow = |columns, expect| {
@@ -107,7 +107,7 @@ mod tests {
         narrow(20, "> ");
         at(20, Some("alice"), Some("trip"), 3, 2, "connected", "alice@trip > ");
         let long = "x".repeat(10_000);
-        let cut = format!("{}@{} (0 peers, central away) > ", "xxxxxxxxx…", "xxxxxxxxx…");
+        let cut = format!("{}@{} (0 peers, central down) > ", "xxxxxxxxx…", "xxxxxxxxx…");
         at(80, Some(&long), Some(&long), 0, 0, "down", &cut);
     }
 }

@@ -32,8 +32,14 @@ pub trait Show {
         None
     }
 
-    /// A shorter page, which is printed instead on a terminal unless `-v` is given.
+    /// A shorter page, which is printed instead on a terminal unless `-v` is given. It should only leave out lines or their ends,
+    /// because a story compares what was pasted from a terminal with the whole page.
     fn brief_page(&self, _paint: Paint) -> Option<Page> {
+        None
+    }
+
+    /// How many photos the command has changed, if it has removed nothing. After a small change, `/undo` is not offered each time.
+    fn changed_photo_count(&self) -> Option<u64> {
         None
     }
 

@@ -77,7 +77,7 @@ impl Withheld {
             Self::OriginalRemoved => "withheld, as its original was removed",
             Self::EditRemoved => "withheld, as its edit was removed; \0/setTop NAME shows it unedited",
             Self::BeneathEdit => {
-                "withheld, as it may show what an edit leaves out; after edits made apart, choose one with \0/setTop NAME"
+                "withheld, as it may show what an edit leaves out; if edits are in conflict, choose one with \0/setTop NAME"
             }
             Self::HiddenElsewhere => {
                 "withheld, as another album hides a part of it; hide that here too, or \0/setTop NAME shows it"

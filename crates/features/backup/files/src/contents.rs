@@ -26,7 +26,7 @@ pub(super) fn kind_of(path: &str) -> Kind {
         [ACCOUNT | HISTORY | FIRST_PASSWORD | "blobs" | "household" | "central", ..] => Kind::TakenElsewhere,
         [name] if name.starts_with(store::backup::DATABASE) => Kind::TakenElsewhere,
 
-        ["checkpoints" | "index" | "lists" | "opened", ..] => Kind::Cache,
+        ["checkpoints" | "index" | "lists" | "opened" | "tips", ..] => Kind::Cache,
         ["tmp" | "parts" | "uploads" | "bad", ..] => Kind::Cache,
         ["lock" | "lease" | "ballast" | "sockets" | "sockets.new" | "service" | SETTINGS_IN_HOME, ..] => {
             Kind::Cache

@@ -115,6 +115,10 @@ pub(crate) async fn write_order(
 }
 
 impl Show for ChangedOrder {
+    fn changed_photo_count(&self) -> Option<u64> {
+        Some(self.photos.get())
+    }
+
     fn keys_for_browser(&self) -> Option<GivenKeys> {
         Some(GivenKeys::of_reply("album id photos"))
     }

@@ -92,9 +92,8 @@ impl FoundImages {
                 shorten_advice(why, 300)
             )),
             // `similar` needs no model if members have sent their vectors.
-            None if !model && self.like.is_none() => {
-                Some("to find by what the pictures show too, run \0/index".to_owned())
-            }
+            None if !model && self.like.is_none() => (self.list.total == 0)
+                .then(|| "to find by what the pictures show too, run \0/index".to_owned()),
             None if images < of => Some(format!(
                 "{} of {} indexed so far; \0/index does the rest, or says why not",
                 human::group_digits(images),

@@ -3,11 +3,12 @@
 
 use std::borrow::Cow;
 use std::io::{self, Write};
+use std::path::PathBuf;
 
 use messages::marks::without_marks;
 use platform::surroundings::{stderr, stdout};
 
-use crate::api::{Failure, Notice, Reply};
+use crate::api::{Failure, Images, Notice, Reply};
 use crate::cli::names::Spelling;
 use commands_core::command::PartlyDone as _;
 use commands_core::control::WrittenReply;
@@ -54,6 +55,8 @@ pub struct Ui {
     pub no_input: bool,
     /// The album and the home that offered commands have to name.
     pub scope: offers::LineScope,
+    /// The home, which remembers the tips that were shown.
+    pub home: Option<PathBuf>,
 }
 
 impl Ui {
@@ -70,6 +73,7 @@ impl Ui {
             says_yes: false,
             no_input: false,
             scope: offers::LineScope::default(),
+            home: None,
         }
     }
 
@@ -89,7 +93,13 @@ impl Ui {
         if self.is_verbose {
             page.notes.extend(reply.as_show().details());
         }
-        self.print_page(&page)
+
+        write_folded(&page.out)?;
+        self.print_message(&page.notes);
+        if let Some(next) = &page.next {
+            self.print_next_step(next, reply);
+        }
+        Ok(())
     }
 
     /// Prints a reply of the node as JSON.
@@ -175,13 +185,22 @@ impl Ui {
         let columns = screen_columns();
 
         // A pipe gets everything, since scripts read it.
-        if !self.is_verbose && is_for_person() {
-            let brief = || reply.as_show().brief_page(self.out);
-            if let Some(page) = terminal::table::with_screen_width(columns, brief) {
-                return page;
-            }
+        if self.is_verbose || !is_for_person() {
+            return render_reply(reply, self.out, columns);
         }
-        render_reply(reply, self.out, columns)
+
+        // A tie matters where a command acts on the selection. In a list, the person sees the equal rows.
+        let mut reply = reply.clone();
+        if reply.get::<Images>().is_some() {
+            reply.warnings.tie = None;
+        }
+
+        let brief = || reply.as_show().brief_page(self.out);
+        let Some(mut page) = terminal::table::with_screen_width(columns, brief) else {
+            return render_reply(&reply, self.out, columns);
+        };
+        page.notes += &reply.warnings.notes();
+        page
     }
 
     fn offered_scope(&self) -> offers::Scope {
@@ -192,13 +211,20 @@ impl Ui {
         offers::Scope { home: scope.home.filter(|_| needs_home), album: scope.album }
     }
 
-    fn print_page(&self, page: &Page) -> io::Result<()> {
-        write_folded(&page.out)?;
-        self.print_message(&page.notes);
-        if let Some(next) = page.next.as_deref().and_then(tips::shorten) {
+    fn print_next_step(&self, next: &str, reply: &Reply) {
+        // A tip that nobody sees must not count as shown.
+        if !self.has_person {
+            return;
+        }
+
+        let shown = if self.is_verbose {
+            Some(next.to_owned())
+        } else {
+            tips::shorten(next, reply.as_show().changed_photo_count(), self.home.as_deref())
+        };
+        if let Some(next) = shown {
             self.print_remark(&format!("Next: {next}"));
         }
-        Ok(())
     }
 }
 

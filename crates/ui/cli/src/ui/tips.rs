@@ -1,39 +1,62 @@
-//! Shortens the line `Next: …` that follows a reply, so that a session does not repeat its advice.
+//! Decides what is shown of the line `Next: …` that follows a reply.
 //!
 //! A reply may suggest several commands. A *tip* is one that merely shows a beginner what else there is. Of its tips a reply gets at
-//! most one, and each tip is shown once in a session. All other suggestions are always shown: the offer to undo, and steps that the
-//! user has to take, such as `/verifyUser bob --yes`.
+//! most one, and each tip is shown once in a home. `/undo` is a tip too, except after a removal or a change of many photos. Steps that
+//! the user has to take, such as `/verifyUser bob --yes`, are always shown.
 
 use std::collections::BTreeSet;
-
-use parking_lot::Mutex;
+use std::io::Write as _;
+use std::path::Path;
 
 use super::offers::offers_in;
 
 /// The commands whose suggestion is only a tip.
 const TIPS: &[&str] = &[
     "add-image", "connections", "devices", "export", "filter", "get-images", "invite", "list", "members",
-    "open", "rate-image", "save", "show", "status", "trash", "vaults",
+    "open", "rate-image", "restore", "save", "show", "trash", "vaults", "why",
 ];
 
-/// The tips that this process has shown.
-static SHOWN: Mutex<BTreeSet<String>> = Mutex::new(BTreeSet::new());
+/// A change of so many photos is hard to take back by hand.
+const MANY_PHOTOS: u64 = 5;
+
+/// The file in the home that has a line for each tip that was shown. In the shell, each command is a new process.
+const SHOWN_FILE: &str = "tips";
 
 /// What is left of a reply's suggestions, whose commands are marked. `None` if nothing is.
-pub(super) fn shorten(next: &str) -> Option<String> {
-    choose(next, &mut SHOWN.lock())
+pub(super) fn shorten(next: &str, changed_photo_count: Option<u64>, home: Option<&Path>) -> Option<String> {
+    // A folder that is no home yet has to stay empty.
+    let home = home.filter(|home| home.join(store::backup::DATABASE).exists());
+    let path = home.map(|home| home.join(SHOWN_FILE));
+    let stored = path.as_ref().and_then(|path| std::fs::read_to_string(path).ok()).unwrap_or_default();
+
+    let (text, new_key) = choose(next, changed_photo_count, &stored.lines().collect())?;
+
+    if let Some((path, key)) = path.zip(new_key) {
+        // If this fails, the tip only comes again.
+        let file = std::fs::File::options().create(true).append(true).open(path);
+        let _ = file.and_then(|mut file| file.write_all(format!("{key}\n").as_bytes()));
+    }
+    Some(text)
 }
 
-fn choose(next: &str, shown: &mut BTreeSet<String>) -> Option<String> {
+/// The text to show, and its key if it is a tip.
+fn choose(
+    next: &str,
+    changed_photo_count: Option<u64>,
+    shown: &BTreeSet<&str>,
+) -> Option<(String, Option<String>)> {
+    let is_small_change = changed_photo_count.is_some_and(|count| count < MANY_PHOTOS);
+    let key_of = |text: &str| tip_key(text, is_small_change);
     let suggestions = split(next);
 
-    let needed: Vec<&str> = suggestions.iter().copied().filter(|text| tip_key(text).is_none()).collect();
+    let needed: Vec<&str> = suggestions.iter().copied().filter(|text| key_of(text).is_none()).collect();
     if !needed.is_empty() {
-        return Some(needed.join("; "));
+        return Some((needed.join("; "), None));
     }
 
-    let tip = suggestions.into_iter().find(|text| tip_key(text).is_some_and(|key| shown.insert(key)))?;
-    Some(tip.to_owned())
+    let is_new = |text: &&str| key_of(text).is_some_and(|key| !shown.contains(key.as_str()));
+    let tip = suggestions.into_iter().find(is_new)?;
+    Some((tip.to_owned(), key_of(tip)))
 }
 
 /// Cuts the line before each tip and each `/undo` that follows a comma or a semicolon.
@@ -58,14 +81,15 @@ fn split(next: &str) -> Vec<&str> {
 }
 
 /// What tells a tip from others: its command and its first flag, but not the image that it names. `None` if the text is no tip.
-fn tip_key(suggestion: &str) -> Option<String> {
+fn tip_key(suggestion: &str, is_small_change: bool) -> Option<String> {
     let command = offers_in(suggestion).next().filter(|command| command.span.start == 0)?;
     let first_word = suggestion[command.span.end..].split(' ').nth(1).unwrap_or_default();
     let flag = first_word.strip_prefix("--").and_then(|flag| flag.split('=').next()).unwrap_or_default();
 
+    let only_teaches = |name: &str| TIPS.contains(&name) || (name == "undo" && is_small_change);
+
     // The reply is the only place where the number of a new code is offered for cancelling.
-    let is_tip =
-        flag != "cancel" && offers_in(suggestion).all(|command| TIPS.contains(&command.name.as_str()));
+    let is_tip = flag != "cancel" && offers_in(suggestion).all(|command| only_teaches(&command.name));
     is_tip.then(|| format!("{} {flag}", command.name))
 }
 
@@ -73,9 +97,15 @@ fn tip_key(suggestion: &str) -> Option<String> {
 mod tests {
     use super::*;
 
+    fn new_home() -> tempfile::TempDir {
+        let home = tempfile::tempdir().unwrap();
+        std::fs::write(home.path().join(store::backup::DATABASE), "").unwrap();
+        home
+    }
+
     #[test]
     fn each_tip_comes_once_and_everything_else_always() {
-        let mut shown = BTreeSet::new();
+        let home = new_home();
 
         for (next, expected) in [
             ("\0/getImages, \0/filter a.jpg sepia", Some("\0/getImages")),
@@ -98,7 +128,23 @@ mod tests {
             ),
             ("bob enters it with \0/enterAlbum trip", Some("bob enters it with \0/enterAlbum trip")),
         ] {
-            assert_eq!(choose(next, &mut shown).as_deref(), expected, "{next}");
+            assert_eq!(shorten(next, None, Some(home.path())).as_deref(), expected, "{next}");
         }
+    }
+
+    #[test]
+    fn undo_is_a_tip_only_after_a_small_change() {
+        let home = new_home();
+        let is_offered = |count: Option<u64>| shorten("\0/undo", count, Some(home.path())).is_some();
+
+        assert_eq!([Some(1), Some(4), Some(5), None].map(is_offered), [true, false, true, true]);
+    }
+
+    #[test]
+    fn a_folder_that_is_no_home_stays_empty() {
+        let folder = tempfile::tempdir().unwrap();
+
+        assert!(shorten("\0/list", None, Some(folder.path())).is_some());
+        assert_eq!(std::fs::read_dir(folder.path()).unwrap().count(), 0);
     }
 }

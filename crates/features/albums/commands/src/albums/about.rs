@@ -145,6 +145,10 @@ fn require_owner(node: &Node, album: &Album, part: AlbumPart) -> Result<()> {
 }
 
 impl Show for ChangedAlbum {
+    fn changed_photo_count(&self) -> Option<u64> {
+        (!matches!(self.changed, AlbumPart::Deleted)).then_some(0)
+    }
+
     fn keys_for_browser(&self) -> Option<GivenKeys> {
         Some(GivenKeys::of_reply("album album_id id changed was description cover cover_hash deleted"))
     }
@@ -168,7 +172,7 @@ impl ChangedAlbum {
     fn change_page(&self) -> Page {
         let (album, AboutAlbum { description, cover, .. }) = (clean(&self.album), &self.about);
         let out = match (self.changed, description, cover) {
-            _ if self.id.is_none() => return format!("nothing changed: {album} is so already\n").into(),
+            _ if self.id.is_none() => return format!("nothing changed in {album}\n").into(),
             (AlbumPart::Name, ..) if self.was == self.album => format!("kept the name {album}"),
             (AlbumPart::Name, ..) => format!("renamed {} to {album}", clean(&self.was)),
             (AlbumPart::Description, Some(text), _) => {
@@ -192,6 +196,6 @@ impl ChangedAlbum {
                 return Page { notes: notes.to_owned(), ..page_with_next(format!("deleted {album}"), next) };
             }
         };
-        page_with_next(out, "\0/list, \0/undo")
+        page_with_next(out, "\0/undo takes it back")
     }
 }

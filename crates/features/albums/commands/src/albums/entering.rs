@@ -222,8 +222,28 @@ impl Show for EnteredAlbum {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
-        let mut page = self.welcome();
+        self.with_remarks(self.welcome())
+    }
 
+    fn brief_page(&self, _paint: Paint) -> Option<Page> {
+        // Whoever may do less than usual is told so.
+        let has_usual_rights = matches!(self.role.as_str(), "contributor" | "curator" | "owner");
+        if self.deleted || !has_usual_rights {
+            return None;
+        }
+
+        let name = clean(&self.album);
+        let out = if self.created {
+            format!("created {name} and entered it\n")
+        } else {
+            format!("entered {name} of {}: {}\n", clean(&self.owner), self.photos)
+        };
+        Some(self.with_remarks(Page { out, notes: String::new(), next: self.welcome().next }))
+    }
+}
+
+impl EnteredAlbum {
+    fn with_remarks(&self, mut page: Page) -> Page {
         page.out.extend(self.let_in.as_deref().map(members_line));
         page.out.extend(self.followed.iter().map(FollowedAlbum::lines));
         if let Some(why) = &self.not_followed {
@@ -231,15 +251,13 @@ impl Show for EnteredAlbum {
         }
         page
     }
-}
 
-impl EnteredAlbum {
     /// Says which album it is, and what the user may do there.
     fn welcome(&self) -> Page {
         let name = clean(&self.album);
         if self.created {
             let out = format!("created {name} and entered it; you are its owner");
-            return page_with_next(out, "\0/addImage PATH; \0/invite makes a code that others \0/join with");
+            return page_with_next(out, "\0/addImage PATH, or \0/invite");
         }
         let (owner, role) = (clean(&self.owner), clean(&self.role));
         let images = self.photos;
@@ -256,12 +274,6 @@ impl EnteredAlbum {
             return Page { notes, ..page_with_next(out, "\0/getImages, \0/export DIR, \0/quitAlbum") };
         }
         let notes = format!("you {}\n", rights::describe_role(&self.role));
-        Page { notes, ..page_with_next(out, next_steps(&self.role)) }
+        Page { notes, ..page_with_next(out, "\0/getImages") }
     }
-}
-
-/// The next steps to suggest to somebody who has entered an album with this role.
-pub fn next_steps(role: &str) -> &'static str {
-    let may_add = Role::try_from(role.to_owned()).is_ok_and(|role| role >= Role::Contributor);
-    if may_add { "\0/getImages, \0/addImage PATH" } else { "\0/getImages, \0/rateImage NAME STARS" }
 }

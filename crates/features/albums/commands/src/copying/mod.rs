@@ -500,6 +500,10 @@ async fn copy(node: &Handle, transfer: Transfer, progress_sender: &ProgressSende
 }
 
 impl Show for CopiedImages {
+    fn changed_photo_count(&self) -> Option<u64> {
+        (!self.moved).then(|| self.photos.get())
+    }
+
     fn keys_for_browser(&self) -> Option<GivenKeys> {
         Some(
             GivenKeys::of_reply("album to to_id moved id copied already left seen_by stripped")

@@ -210,7 +210,7 @@ impl Show for ImageInfo {
         let mut origin = Vec::from_iter(self.taken_from.as_ref().map(CameFrom::text));
         if image.taken != self.taken_by_file {
             origin.push(format!(
-                "mended; the file says {}",
+                "corrected; the file says {}",
                 self.taken_by_file.as_ref().map_or("nothing".into(), time)
             ));
         }

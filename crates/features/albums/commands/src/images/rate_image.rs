@@ -235,9 +235,22 @@ impl Show for RatedImage {
         };
         page_with_next(format!("{change_text} in {}; {average}", clean(&self.album)), "\0/getImages")
     }
+
+    /// The average of one rating is no news.
+    fn brief_page(&self, _paint: Paint) -> Option<Page> {
+        let stars = self.rating.mine.filter(|_| self.rating.count == 1)?;
+        let stars = human::count(stars.into(), "star", "stars");
+
+        let out = format!("rated {} {stars} in {}", clean(&self.name), clean(&self.album));
+        Some(page_with_next(out, "\0/getImages"))
+    }
 }
 
 impl Show for RatedImages {
+    fn changed_photo_count(&self) -> Option<u64> {
+        Some(self.photos.get())
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.command.as_deref()
     }

@@ -246,6 +246,10 @@ pub(crate) fn images_and_text(
 }
 
 impl Show for NotedImages {
+    fn changed_photo_count(&self) -> Option<u64> {
+        Some(self.photos.get())
+    }
+
     fn keys_for_browser(&self) -> Option<GivenKeys> {
         Some(
             GivenKeys::of_reply("album field id changed unchanged undated places replacement_seen_by")
@@ -272,7 +276,7 @@ impl Show for NotedImages {
 
 impl NotedImages {
     fn changes_page(&self) -> Page {
-        let mut notes = names_note("so already", &self.unchanged, 5)
+        let mut notes = names_note("unchanged", &self.unchanged, 5)
             + &names_note("without an exact date to shift, which \0/setDate --to gives", &self.undated, 5)
             + &replaced_edit_line(&self.replacement_seen_by);
         if self.field == Field::Listed
@@ -298,7 +302,8 @@ impl NotedImages {
         let album = clean(&self.album);
         if self.changed.is_empty() {
             if self.id.is_some() {
-                notes += "it was written again, so that it counts against changes made apart\n";
+                notes +=
+                    "it was written again, so that it counts against changes that others made meanwhile\n";
             }
             return Page { out: format!("{album}: nothing changed\n"), notes, next: None };
         }

@@ -626,6 +626,12 @@ fn undo_failure(node: &Snapshot, album: &Album, error: UndoError) -> Failure {
 }
 
 impl Show for UndoReport {
+    fn changed_photo_count(&self) -> Option<u64> {
+        // An undo only brings back what was there before, so its size matters less than whether it removes something.
+        let removes_images = self.did.iter().any(|effect| matches!(effect, Effect::Removed(_)));
+        (!removes_images).then_some(0)
+    }
+
     fn new_album_name(&self) -> Option<&str> {
         let is_renaming = |effect: &Effect| matches!(effect, Effect::Renamed { .. });
         self.undone.did.iter().any(is_renaming).then_some(&self.album)

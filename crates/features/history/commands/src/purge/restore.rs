@@ -297,6 +297,10 @@ fn not_in_trash(album: &Album, gone: &[GoneView], name: &str) -> Failure {
 }
 
 impl Show for RestoredImages {
+    fn changed_photo_count(&self) -> Option<u64> {
+        Some(self.restored.len() as u64)
+    }
+
     fn keys_for_browser(&self) -> Option<GivenKeys> {
         Some(GivenKeys::of_reply("album restored"))
     }

@@ -86,17 +86,38 @@ impl Show for Session {
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.page_of(Some(&self.central))
+    }
+
+    /// Without the line about a central on this computer: `recover` says that when it is needed.
+    fn brief_page(&self, _paint: Paint) -> Option<Page> {
+        self.has_central_here().then(|| self.page_of(None))
+    }
+
+    fn details(&self) -> Option<String> {
+        let device = human::short_id(&self.device);
+        Some(format!("the central server is {}, and this device is {device}\n", clean(&self.central)))
+    }
+}
+
+impl Session {
+    fn has_central_here(&self) -> bool {
+        self.central == EMBEDDED || is_loopback(&self.central)
+    }
+
+    /// `central` is the one to explain below the recovery words.
+    fn page_of(&self, central: Option<&str>) -> Page {
         let (text, next) = match self.registered {
-            true => ("registered", "\0/createAlbum NAME, or \0/join CODE with a code from a friend"),
+            true => ("registered", "\0/createAlbum NAME"),
             false => ("logged in as", "\0/list"),
         };
         let mut out = format!("{text} {}", clean(&self.user));
         // The address of the built-in central is of no use to anybody.
-        if self.central != EMBEDDED && !is_loopback(&self.central) {
+        if !self.has_central_here() {
             out.push_str(&format!(" on {}", clean(&self.central)));
         }
         if let Some(words) = &self.recovery_words {
-            out.push_str(&format!("\n{}", recovery_words_text(&self.user, words, Some(&self.central))));
+            out.push_str(&format!("\n{}", recovery_words_text(&self.user, words, central)));
         }
         let mut page = page_with_next(out, next);
         if self.needs_change_password {
@@ -107,16 +128,11 @@ impl Show for Session {
         }
         page
     }
-
-    fn details(&self) -> Option<String> {
-        let device = human::short_id(&self.device);
-        Some(format!("the central server is {}, and this device is {device}\n", clean(&self.central)))
-    }
 }
 
-/// The lines above the recovery words. People copy them along with the words.
-pub const RECOVERY_WORDS_HEADING: &str = "These 24 words bring your account back when all your devices are lost.\n\
-    Write them down on paper, and show them to nobody: whoever has them can act as you.";
+/// The line above the recovery words. People copy it along with the words, and `recover` knows it by its first sentence.
+pub const RECOVERY_WORDS_HEADING: &str =
+    "These 24 words bring your account back. Write them down; show nobody.";
 
 /// The recovery words of `user` in numbered lines, and what they are for. `central` is the address of the central, if it
 /// is known.

@@ -231,6 +231,12 @@ pub(super) async fn change_role_of(
 }
 
 impl Show for Membership {
+    /// A new member hears from the central server how to enter the album, so nobody has to pass that on.
+    fn brief_page(&self, paint: Paint) -> Option<Page> {
+        let is_told = self.was == "none" && self.announced && self.other_albums.is_none();
+        is_told.then(|| Page { next: None, ..self.page(paint, None) })
+    }
+
     fn keys_for_browser(&self) -> Option<GivenKeys> {
         Some(
             GivenKeys::of_reply("album user role was announced last_copies vaults unread_vaults")

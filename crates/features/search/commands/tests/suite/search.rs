@@ -141,7 +141,8 @@ fn without_the_model_words_are_found_and_odd_queries_get_an_answer() {
     let (alice, _up) = album(&world);
     let run = alice.run(&["search", "red"], "");
     assert!(run.out.starts_with("d.jpg") && run.out.lines().count() == 1, "{run:?}");
-    assert_eq!(run.err, "to find by what the pictures show too, run calotype index\n");
+    assert_eq!(run.err, "");
+    assert!(alice.run(&["search", "zebra"], "").err.contains("pictures show too, run calotype index\n"));
     assert_eq!(
         alice.run(&words("search Rome 2019"), "").err,
         "\"Rome\": the place Rome\n\"2019\": taken in 2019\n"

@@ -15,7 +15,7 @@ use commands_core::common::recoverable::Recoverable;
 use commands_core::common::safety::{Risk, RiskKind, Safety};
 use commands_core::prelude::*;
 
-const ADD_VAULT: &str = "\0/addVault PLACE --all-albums";
+pub(crate) const ADD_VAULT: &str = "\0/addVault PLACE --all-albums";
 
 /// What one album knows of one of its files.
 struct Whereabouts {

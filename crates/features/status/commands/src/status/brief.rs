@@ -7,12 +7,15 @@ use node::health::jobs::{JobKind, JobState};
 use vault_sync::{VaultState, VaultStatus};
 
 use super::NodeState;
-use crate::health::{JobStatus, jobs};
+use crate::health::safety::ADD_VAULT;
+use crate::health::{JobStatus, Safety, jobs};
 use commands_core::common::persons_report::PersonsReport;
 use commands_core::prelude::*;
 
 /// Most people of a household that a line names.
 const PEOPLE_NAMED: usize = 6;
+/// Whoever has fewer photos is still trying the program.
+const PHOTOS_WORTH_A_VAULT: u64 = 20;
 
 pub(super) fn page(mut state: NodeState, paint: Paint) -> Page {
     let is_all_safe = state.safety.risks.is_empty();
@@ -38,6 +41,7 @@ pub(super) fn page(mut state: NodeState, paint: Paint) -> Page {
 
     let mut rows = state.rows();
     rows.retain(|(label, _)| !is_detail(label));
+    drop_early_advice(&mut rows, &state.safety);
     if state.user.is_some()
         && let Some((_, user)) = rows.iter_mut().find(|(label, _)| *label == "user")
     {
@@ -48,6 +52,13 @@ pub(super) fn page(mut state: NodeState, paint: Paint) -> Page {
     rows.push(("more", "\0/status -v".to_owned()));
 
     state.page_of(rows, paint)
+}
+
+/// Leaves out the advice to set up a first vault, while the whole library is small. The row that says where the photos are stays.
+fn drop_early_advice(rows: &mut Vec<(&'static str, String)>, safety: &Safety) {
+    if safety.photos < PHOTOS_WORTH_A_VAULT {
+        rows.retain(|(label, text)| *label != "to fix" || text != ADD_VAULT);
+    }
 }
 
 /// Takes out the people with whom nothing is wrong, and returns one row for all of them.
@@ -84,5 +95,23 @@ fn calm_absent_storage(rows: &mut [(&'static str, String)], all_jobs: &[JobStatu
         if let Some((_, text)) = rows.iter_mut().find(|(_, text)| *text == whole_text) {
             *text = format!("the {} catches up when it can be reached", group.title());
         }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_small_library_keeps_its_warning_and_loses_only_the_advice_of_a_vault() {
+        let labels_left = |photos: u64, fix: &str| {
+            let mut rows = vec![("photos", "exist only here".to_owned()), ("to fix", fix.to_owned())];
+            drop_early_advice(&mut rows, &Safety { photos, ..Safety::default() });
+            rows.into_iter().map(|(label, _)| label).collect::<Vec<_>>()
+        };
+
+        assert_eq!(labels_left(19, ADD_VAULT), ["photos"]);
+        assert_eq!(labels_left(20, ADD_VAULT), ["photos", "to fix"]);
+        assert_eq!(labels_left(1, "\0/sync"), ["photos", "to fix"]);
     }
 }

@@ -185,11 +185,12 @@ impl AddedImages {
     }
 
     /// The lines below the summary. Except in a dry run, they are as few for a library as for three photos.
-    fn details(&self, paint: Paint) -> String {
+    fn details(&self, paint: Paint, names_new_images: bool) -> String {
         let mut lines: Vec<String> =
             self.would_add.iter().flatten().map(|path| clean(path).to_string()).collect();
         match &self.added[..] {
             [] => {}
+            _ if !names_new_images => {}
             [image] => {
                 let pixels = match (image.width, image.height) {
                     (Some(width), Some(height)) => format!("{width}×{height}"),
@@ -339,6 +340,16 @@ impl Show for AddedImages {
     }
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.page_of(paint, true)
+    }
+
+    fn brief_page(&self, paint: Paint) -> Option<Page> {
+        Some(self.page_of(paint, self.added.len() <= NAMED_MAX))
+    }
+}
+
+impl AddedImages {
+    fn page_of(&self, paint: Paint, names_new_images: bool) -> Page {
         let all_failed = self.new_count() == 0
             && self.already.is_empty()
             && self.waiting.is_none()
@@ -360,7 +371,7 @@ impl Show for AddedImages {
                 );
                 out.extend(self.came_along_text().map(|text| format!("  {text}\n")));
             }
-            None => out.push_str(&self.details(paint)),
+            None => out.push_str(&self.details(paint, names_new_images)),
         }
         if !self.stripped.is_empty() {
             out.push_str(&format!(
@@ -382,18 +393,7 @@ impl Show for AddedImages {
         if let Some(name) = &self.added_again {
             return Page { out, notes, next: Some(format!("\0/why {}", as_argument(name))) };
         }
-        let next = self.added.first().map(|image| {
-            let name = as_argument(&image.name);
-            // An entry without a file has no pixels to filter.
-            if image.width.is_none() {
-                return format!("\0/getImages, \0/rateImage {name} 5");
-            }
-
-            // `/filter` takes what stands after `--` for the recipe, so such an image is named by its hash.
-            let filtered =
-                if name.starts_with("-- ") { human::short_id(&image.hash.hex()) } else { name.clone() };
-            format!("\0/getImages, \0/filter {filtered} sepia, \0/rateImage {name} 5")
-        });
+        let next = (!self.added.is_empty()).then(|| "\0/getImages".to_owned());
         Page { out, notes, next }
     }
 }

@@ -76,7 +76,7 @@ impl WordCounts {
             (people, "named face"),
             (ratings, "rating"),
             (comments, "comment"),
-            (dates, "mended date"),
+            (dates, "corrected date"),
             (places, "place"),
             (turns, "turn"),
         ];

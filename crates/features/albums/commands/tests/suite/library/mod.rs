@@ -153,7 +153,10 @@ fn sidecars_fill_gaps_in_one_command_and_never_replace_what_members_wrote() {
     let add = ["add-image", "lib", "--tag-folders"];
     let run = home.run(&add, "");
     assert_eq!((run.code, run.out.lines().count()), (0, 3), "{run:?}");
-    assert!(run.out.contains("came along: 2 captions, 16 tags, 2 ratings, 1 mended date, 1 turn"), "{run:?}");
+    assert!(
+        run.out.contains("came along: 2 captions, 16 tags, 2 ratings, 1 corrected date, 1 turn"),
+        "{run:?}"
+    );
     assert!(!run.out.contains("skipped"), "{run:?}");
     for note in
         ["cut.xmp: its XMP is damaged", "long.bmp: its caption is longer", "long.bmp: a keyword is longer"]

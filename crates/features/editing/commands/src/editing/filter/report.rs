@@ -202,11 +202,27 @@ impl FilteredImages {
 }
 
 impl Show for FilteredImage {
+    fn changed_photo_count(&self) -> Option<u64> {
+        Some(1)
+    }
+
     fn warning(&self) -> Option<String> {
         warn_of_filter_in_text(self.image.recipe.as_deref()?)
     }
 
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
+        self.page_of(true)
+    }
+
+    /// The name of a new version tells its source and its recipe.
+    fn brief_page(&self, _paint: Paint) -> Option<Page> {
+        let is_usual_version = self.image.recipe.is_some() && unverifiable_mark(&self.image).is_empty();
+        is_usual_version.then(|| self.page_of(false))
+    }
+}
+
+impl FilteredImage {
+    fn page_of(&self, describes_version: bool) -> Page {
         let remarks = &self.remarks;
         let name = shorten(&self.image.name, IMAGE_NAME_COLUMNS);
         let source = shorten(&self.source, IMAGE_NAME_COLUMNS);
@@ -234,7 +250,11 @@ impl Show for FilteredImage {
             return remarks.finish(page_with_next(out, open));
         }
         let (size, mark) = (human::bytes(self.image.size), unverifiable_mark(&self.image));
-        let out = format!("made {name} in {}: {recipe} of {source} ({size}){mark}", clean(&self.album));
+        let mut out = format!("made {name} in {}", clean(&self.album));
+        if describes_version {
+            out += &format!(": {recipe} of {source} ({size}){mark}");
+        }
+
         let name = as_argument(&self.image.name);
         let next = format!("\0/show {name}, \0/save {name} PATH, \0/rateImage {name} 5");
         remarks.finish(Page { notes: self.warning().unwrap_or_default(), ..page_with_next(out, next) })
@@ -242,6 +262,10 @@ impl Show for FilteredImage {
 }
 
 impl Show for FilteredImages {
+    fn changed_photo_count(&self) -> Option<u64> {
+        Some(self.total)
+    }
+
     fn undo_id(&self) -> Option<&str> {
         self.command.as_deref()
     }

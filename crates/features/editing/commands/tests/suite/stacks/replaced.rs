@@ -244,7 +244,7 @@ fn a_slider_with_a_plain_number_is_gentle_at_every_door() {
         ("invert+brightness 30", "invert+lightness:30"),
         ("contrast:40", "contrast:40"),
     ] {
-        person.does(&format!("/filter a.bmp {words}"), &format!("{recipe} of a.bmp"));
+        person.does(&format!("/filter a.bmp {words} --verbose"), &format!("{recipe} of a.bmp"));
     }
 
     run(&home, "filter b.bmp contrast 25");

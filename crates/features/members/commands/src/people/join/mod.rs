@@ -42,7 +42,7 @@ use crate::account::new_device::RecoveredAccount;
 use crate::account::register::{Register, stopped_before_account};
 use crate::account::returning::search_albums;
 use crate::account::{CENTRAL_WAIT, Session};
-use albums_commands::albums::entering::{ENTER_WAIT, next_steps, open_album, wait_until_readmitted};
+use albums_commands::albums::entering::{ENTER_WAIT, open_album, wait_until_readmitted};
 use commands_core::arguments::place::typed_address;
 use commands_core::arguments::when;
 use commands_core::common::codes;
@@ -481,8 +481,18 @@ impl Show for JoinedAlbum {
         Some(GivenKeys::of_reply("album album_id owner by role members images photos session already"))
     }
 
-    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let session_page = self.session.as_ref().map(|it| it.page(paint, columns));
+    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.page_of(paint, true)
+    }
+
+    fn brief_page(&self, paint: Paint) -> Option<Page> {
+        Some(self.page_of(paint, self.role != "contributor"))
+    }
+}
+
+impl JoinedAlbum {
+    fn page_of(&self, paint: Paint, explains_role: bool) -> Page {
+        let session_page = self.session.as_ref().map(|it| it.page(paint, None));
         let (album, by) = (clean(&self.album), clean(&self.by));
         let may = match self.role.as_str() {
             "none" => {
@@ -497,13 +507,15 @@ impl Show for JoinedAlbum {
         let images = self.photos;
         let members = human::count(self.members, "member", "members");
         let joined = if self.already { "you are in already: you joined" } else { "joined" };
-        let out = format!(
-            "{joined} {album} of {owner}, invited by {by}: {images}, {members}\nyou are {role}: {may}\n"
-        );
+        let mut out = format!("{joined} {album} of {owner}, invited by {by}: {images}, {members}\n");
+        if explains_role {
+            out += &format!("you are {role}: {may}\n");
+        }
+
         Page {
             out: session_page.as_ref().map_or(String::new(), |page| page.out.clone()) + &out,
             notes: session_page.map_or(String::new(), |page| page.notes),
-            next: Some(next_steps(&self.role).to_owned()),
+            next: Some("\0/getImages".to_owned()),
         }
     }
 }
@@ -519,5 +531,9 @@ impl Show for NewAccount {
             next: None,
             ..self.session.page(paint, columns)
         }
+    }
+
+    fn brief_page(&self, paint: Paint) -> Option<Page> {
+        Some(Page { next: None, ..self.session.brief_page(paint)? })
     }
 }
