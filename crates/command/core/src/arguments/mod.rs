@@ -4,6 +4,7 @@ pub mod check;
 pub mod context;
 pub mod dashed_words;
 pub mod flags;
+pub mod magick_options;
 pub mod note_texts;
 pub mod offered_line;
 pub mod paths;

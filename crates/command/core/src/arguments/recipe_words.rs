@@ -70,50 +70,6 @@ fn gentle_reading(typed_words: &[&str], lengths: Lengths) -> Option<String> {
     vocabulary::read(typed_words).ok().map(|wording| wording.text(lengths))
 }
 
-/// Refuses an option in the style of ImageMagick, such as `-resize 50%`. The parser would take its letters for short flags.
-///
-/// The dash is not just dropped, because some of these options mean something else there.
-pub fn refuse_dashed_filter(
-    words: &[OsString],
-    parser: impl FnOnce() -> &'static clap::Command,
-) -> Result<(), clap::Error> {
-    let texts: Vec<String> = words.iter().map(|word| word.to_str().unwrap_or_default().to_owned()).collect();
-    let is_dashed_filter = |text: &String| {
-        let name = text.strip_prefix('-').filter(|name| name.len() > 3 && !name.starts_with('-'));
-        name.and_then(|name| name.split(' ').next()).is_some_and(vocabulary::names_filter)
-    };
-    let Some(position) = texts.iter().take_while(|text| *text != "--").position(is_dashed_filter) else {
-        return Ok(());
-    };
-    // There `-blur` leaves out the images with that word.
-    if texts[..position].last().is_some_and(|flag| flag == "--match") {
-        return Ok(());
-    }
-
-    let command = argument_positions(&texts, parser()).first().map(|position| texts[*position].as_str());
-    if !matches!(command, Some("filter" | "preview" | "apply")) {
-        return Ok(());
-    }
-
-    let option = &texts[position];
-    let is_number =
-        |text: &&String| text.trim_start_matches(['+', '-']).starts_with(|c: char| c.is_ascii_digit());
-    let value = texts.get(position + 1).filter(is_number);
-    let recipe = match (option.as_str(), value) {
-        // Here `flip` alone swaps left and right.
-        ("-flip", _) => "flip v".to_owned(),
-        (_, Some(value)) => format!("{} {value}", &option[1..]),
-        (_, None) => option[1..].to_owned(),
-    };
-
-    let tip = match vocabulary::read(&[&recipe]) {
-        Ok(_) => format!("type {} instead, as the last words of the command", terminal::clean(&recipe)),
-        Err(misread) => failure_of(&misread).hint,
-    };
-    let text = format!("a filter is written without a dash, unlike {option}\n\ntip: {tip}");
-    Err(clap::Error::raw(clap::error::ErrorKind::ValueValidation, text))
-}
-
 /// What is no recipe stays as it is, for the command to refuse.
 fn spelled(recipe: &str, lengths: Lengths) -> String {
     vocabulary::read(&[recipe]).map_or_else(|_| recipe.to_owned(), |wording| wording.text(lengths))
@@ -132,12 +88,23 @@ pub fn open_form(recipe: &str) -> Result<String, Failure> {
 
 pub fn failure_of(misread: &Misread) -> Failure {
     let hint = match misread.error {
-        RecipeError::UnknownFilter { .. } if misread.meant_word.is_none() => {
+        RecipeError::UnknownFilter { .. } if !has_likely_correction(misread) => {
             "\0/filters lists the filters, styles and looks".to_owned()
         }
         _ => misread.hint(),
     };
     Failure::new(Code::Usage, misread.error.to_string(), hint)
+}
+
+/// Whether the known word that is nearest to a wrong one was probably meant. People rarely mistype the first letter: `border` is a
+/// filter that calotype does not have, and no slip for `colder`.
+pub fn has_likely_correction(misread: &Misread) -> bool {
+    let initial = |word: &str| word.chars().next().map(|letter| letter.to_ascii_lowercase());
+
+    match (&misread.error, misread.meant_word) {
+        (RecipeError::UnknownFilter { name, .. }, Some(meant)) => initial(name) == initial(meant),
+        (_, meant) => meant.is_some(),
+    }
 }
 
 fn filter_named(name: &str) -> Option<&'static FilterInfo> {
@@ -244,7 +211,7 @@ fn find_recipes(arguments: &[&str], needs_no_names: bool) -> Vec<TypedRecipe> {
 }
 
 /// The positions of the words that are neither flags nor their values.
-fn argument_positions(words: &[String], mut command: &clap::Command) -> Vec<usize> {
+pub(super) fn argument_positions(words: &[String], mut command: &clap::Command) -> Vec<usize> {
     let mut positions = Vec::new();
     let mut rest = words.iter().enumerate();
 
@@ -264,7 +231,7 @@ fn argument_positions(words: &[String], mut command: &clap::Command) -> Vec<usiz
     positions
 }
 
-fn is_followed_by_value(word: &str, command: &clap::Command) -> bool {
+pub(super) fn is_followed_by_value(word: &str, command: &clap::Command) -> bool {
     let is_meant = |flag: &clap::Arg| match word.strip_prefix("--") {
         Some(long) => flag.get_long() == Some(long),
         None => flag.get_short().is_some_and(|letter| word == format!("-{letter}")),

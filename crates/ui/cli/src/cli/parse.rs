@@ -21,7 +21,7 @@ where
     let mut words: Vec<std::ffi::OsString> = words.into_iter().map(Into::into).collect();
     let mut arguments = words.split_off(words.len().min(1));
     let typed_words = arguments.clone();
-    commands_core::arguments::recipe_words::refuse_dashed_filter(&arguments, || parser_for(Spelling::Shell))?;
+    commands_core::arguments::magick_options::refuse(&arguments, || parser_for(Spelling::Shell))?;
     dashed_words::protect(&mut arguments, Cli::command);
     commands_core::arguments::recipe_words::spell_out(&mut arguments, || parser_for(Spelling::Shell));
     words.append(&mut arguments);
@@ -50,7 +50,7 @@ where
     static PARSER: LazyLock<Mutex<clap::Command>> =
         LazyLock::new(|| Mutex::new(with_aliases(prompt_parser())));
     let typed_words = words.clone();
-    commands_core::arguments::recipe_words::refuse_dashed_filter(&words, || parser_for(Spelling::Slash))?;
+    commands_core::arguments::magick_options::refuse(&words, || parser_for(Spelling::Slash))?;
     commands_core::arguments::recipe_words::spell_out(&mut words, || parser_for(Spelling::Slash));
     dashed_words::protect(&mut words, PromptLine::command);
     let mut parser = PARSER.lock();

@@ -1,10 +1,11 @@
-//! Tests of `arguments/recipe_words.rs` that need the parser of all commands.
+//! Tests of `arguments/recipe_words.rs` and `arguments/magick_options.rs` that need the parser of all commands.
 
 use std::ffi::OsString;
 
 use crate::cli::names::Spelling;
-use crate::cli::parse::parser_for;
-use commands_core::arguments::recipe_words::{open_form, refuse_dashed_filter, spell_out};
+use crate::cli::parse::{parse_shell, parser_for};
+use commands_core::arguments::magick_options;
+use commands_core::arguments::recipe_words::{open_form, spell_out};
 
 fn spelled_out(line: &str) -> String {
     let mut words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
@@ -60,25 +61,41 @@ fn names_algorithms_and_other_commands_are_left_alone() {
 }
 
 #[test]
-fn an_option_of_imagemagick_is_refused_with_the_words_that_work() {
+fn options_of_imagemagick_get_the_whole_line_that_works() {
+    let words_of = |line: &str| -> Vec<String> { line.split(' ').map(str::to_owned).collect() };
     let hint_for = |line: &str| {
-        let words: Vec<OsString> = line.split(' ').map(OsString::from).collect();
-        let error = refuse_dashed_filter(&words, || parser_for(Spelling::Shell)).err()?;
-        Some(crate::cli::usage::failure(&error, Spelling::Shell).hint)
+        let error = parse_shell(words_of(&format!("calotype {line}"))).unwrap_err();
+        crate::cli::usage::failure_of_line(&error, &words_of(line), Spelling::Shell).hint
     };
 
-    for (line, words) in [
-        ("filter a.jpg -resize 50%", "type resize 50% instead"),
-        ("filter a.jpg -rotate -90", "type rotate -90 instead"),
-        ("apply a.jpg -auto-level b.jpg", "type auto-level instead"),
-        ("preview a.jpg -flip", "type flip v instead"),
-        ("filter a.jpg -crop 800x600+100+50", "crop:100,50,800,600"),
+    for (options, recipe) in [
+        ("-rotate -90", "rotate:-90"),
+        ("-resize 800", "resize:800x1000000"),
+        ("-auto-orient -thumbnail 800x600>", "resize:800x600"),
+        ("-crop 800x600+100+50 +repage", "crop:100,50,800,600"),
+        ("-colorspace Gray", "grayscale"),
+        ("-flip -flop -negate", "flip:v+flip:h+invert"),
+        ("sepia -blur 0x8", "sepia+blur:8"),
+        ("-sepia-tone 80% --show", "sepia --show"),
+        ("-unsharp 0x2+1.5+0", "sharpen:1.5,2"),
+        ("-modulate 110,50", "lightness:10+saturation:-50"),
+        ("-brightness-contrast 10x20", "lightness:10+curve:20"),
+        ("-level 20%,80%", "levels:51,204"),
+        ("-normalize 2024.jpg", "autolevels --as 2024.jpg"),
     ] {
-        assert!(hint_for(line).unwrap().contains(words), "{line}");
+        // Windows has other rules for quotes.
+        let hint = hint_for(&format!("filter a.jpg {options}")).replace('"', "");
+        assert_eq!(hint, format!("type \0/filter a.jpg {recipe}"));
     }
-    for line in
-        ["filter a.jpg blur -atrip", "filter a.jpg sepia --rotate", "filter -- -blur sepia", "say -blur"]
-    {
-        assert_eq!(hint_for(line), None, "{line}");
+    assert!(hint_for("filter a.jpg -resize 50%").contains("resize:50%"));
+    assert_eq!(hint_for("apply a.jpg -auto-level b.jpg"), "type \0calotype apply a.jpg b.jpg autolevels");
+    assert_eq!(hint_for("preview a.jpg -flip b.png"), "type \0/preview a.jpg flip:v --output b.png");
+    assert_eq!(hint_for("filter a.jpg -flip -quality 80"), "\0/filters lists the filters");
+
+    for line in [
+        "filter a.jpg blur -atrip", "filter a.jpg sepia -show", "filter sepia --match -blur",
+        "filter -- -blur sepia", "say filter -blur",
+    ] {
+        assert!(magick_options::failure(&words_of(line), || parser_for(Spelling::Shell)).is_none(), "{line}");
     }
 }
