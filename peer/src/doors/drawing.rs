@@ -1,10 +1,10 @@
-//! `show` and `preview`: asks the node for the file of an image, and draws it.
+//! `show`, `preview` and `filters NAME`: asks the node for the file of an image, and draws it.
 //!
 //! A terminal with real pixels gets the photo itself, if that is on this computer. If it cannot be decoded, as a RAW file or a
 //! damaged one, its preview is drawn instead.
 
 use cli::api::Command as _;
-use cli::api::{Code, Failure, Picture, Reply, Request, Result, ShownImage};
+use cli::api::{Code, Failure, FilterList, Picture, Reply, Request, Result, ShownImage};
 use cli::control::Control;
 use cli::load_recipe;
 use cli::ui::{Ui, picture};
@@ -51,6 +51,23 @@ pub(crate) async fn preview(
         }
     }
     filter(request, &output, control, ui, stop).await
+}
+
+/// The pictures of a sheet are small, so the photo's preview is enough on any terminal.
+pub(crate) async fn filter_sheet(
+    request: Request,
+    control: &Control,
+    ui: &Ui,
+    stop: &CancellationToken,
+) -> Result<(), CommandError> {
+    picture::ask_terminal(ui);
+    let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.take()?;
+    if ui.json {
+        return Ok(ui.print_reply(&Reply::new(FilterList::all()))?);
+    }
+
+    let sheet = picture::FilterSheet::of(&shown.image, &Decoder::own()).await?;
+    Ok(sheet.print(ui)?)
 }
 
 /// Asks the terminal how it draws. Returns the request for the photo itself, if the terminal can show more than a preview.

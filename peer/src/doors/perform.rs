@@ -156,6 +156,7 @@ async fn run_door_task(
             let reply = if ui.json { reply } else { with_image_names_in_reply(reply, control).await };
             show_result(reply, drawing.as_deref(), ui)?;
         }
+        DoorTask::FilterSheet(request) => Box::pin(drawing::filter_sheet(request, control, ui, stop)).await?,
         DoorTask::Compare { request, out, width } => {
             picture::ask_terminal(ui);
             let shown: ShownImage = ask_with_progress(request, control, ui, stop).await?.take()?;

@@ -17,12 +17,18 @@ struct DrawnPicture {
     lines: Vec<String>,
 }
 
-/// Draws pictures side by side, within this many columns and rows.
-pub(crate) fn draw_characters(pictures: &[Pixels], columns: usize, rows: usize, method: Method) -> String {
+/// Draws pictures side by side, within this many columns and rows. Each takes at least `place_columns`.
+pub(crate) fn draw_characters(
+    pictures: &[Pixels],
+    place_columns: usize,
+    columns: usize,
+    rows: usize,
+    method: Method,
+) -> String {
     let columns_each = columns_for_each(columns, pictures.len());
     let drawn: Vec<DrawnPicture> =
         pictures.iter().map(|picture| draw_one(picture, columns_each, rows, method)).collect();
-    side_by_side(&drawn)
+    side_by_side(&drawn, place_columns)
 }
 
 fn draw_one(picture: &Pixels, columns: usize, rows: usize, method: Method) -> DrawnPicture {
@@ -46,7 +52,7 @@ pub(crate) fn character_lines(picture: &Pixels, method: Method) -> Vec<String> {
     lines.collect()
 }
 
-fn side_by_side(drawn_pictures: &[DrawnPicture]) -> String {
+fn side_by_side(drawn_pictures: &[DrawnPicture], place_columns: usize) -> String {
     let row_count = drawn_pictures.iter().map(|drawn| drawn.lines.len()).max().unwrap_or(0);
     let mut out = String::new();
     for row in 0..row_count {
@@ -60,6 +66,7 @@ fn side_by_side(drawn_pictures: &[DrawnPicture]) -> String {
                 // This picture has fewer rows than its neighbour.
                 None => line.push_str(&" ".repeat(drawn.width)),
             }
+            line.push_str(&" ".repeat(place_columns.saturating_sub(drawn.width)));
         }
         out.push_str(line.trim_end_matches(' '));
         out.push('\n');
@@ -125,7 +132,7 @@ mod tests {
     #[test]
     fn characters_keep_proportions_and_their_frame() {
         let lines = |picture: &[Pixels], columns, rows| -> Vec<String> {
-            let text = draw_characters(picture, columns, rows, Method::Shades);
+            let text = draw_characters(picture, 0, columns, rows, Method::Shades);
             text.lines().map(str::to_owned).collect()
         };
         assert_eq!(lines(&[gradient(100, 50)], 10, usize::MAX), [" .:-=+*#%@"; 3]);
@@ -138,7 +145,7 @@ mod tests {
         assert_eq!(both[0], " .:-=+*#%@   .:-=+*#%@");
         assert_eq!((both.len(), both[4].as_str()), (5, "             .:-=+*#%@"));
         assert_eq!(
-            draw_characters(&[gradient(3, 3), gradient(3, 3)], 1, 1, Method::Shades).lines().count(),
+            draw_characters(&[gradient(3, 3), gradient(3, 3)], 0, 1, 1, Method::Shades).lines().count(),
             1
         );
     }
@@ -151,7 +158,7 @@ mod tests {
         assert_eq!(nearest_color([128, 128, 128]), 244);
         let two = Pixels::new(2, 2, vec![255, 0, 0, 255, 0, 0, 0, 0, 255, 0, 0, 255]);
         assert_eq!(
-            draw_characters(&[two], 2, 9, Method::TrueColor),
+            draw_characters(&[two], 0, 2, 9, Method::TrueColor),
             "\x1b[38;2;255;0;0;48;2;0;0;255m▀▀\x1b[0m\n"
         );
     }

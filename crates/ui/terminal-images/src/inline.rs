@@ -31,6 +31,33 @@ pub(crate) fn columns_for_each(columns: usize, count: usize) -> usize {
 
 /// The text that draws pictures from the cursor's line on, and leaves the cursor below them. [`write_drawing`] writes it.
 pub fn draw_inline(pictures: &[Pixels], room: InlineRoom, display: &Display) -> Result<String, EncodeError> {
+    let place_columns = 0;
+    draw_in_places(pictures, place_columns, room, display)
+}
+
+/// As [`draw_inline`], with one more line that has a caption below each picture. All pictures get equally wide places, so that
+/// several such rows form a grid. Each character of a caption must be one column wide.
+pub fn draw_with_captions(
+    pictures: &[Pixels],
+    captions: &[&str],
+    room: InlineRoom,
+    display: &Display,
+) -> Result<String, EncodeError> {
+    let width = columns_for_each(room.frame.columns, pictures.len().max(1));
+    let drawing = draw_in_places(pictures, width, room, display)?;
+
+    let captions: Vec<String> = captions.iter().map(|caption| format!("{caption:width$.width$}")).collect();
+    let line = captions.join(&" ".repeat(GAP_COLUMNS));
+    Ok(format!("{drawing}{}\n", line.trim_end()))
+}
+
+/// A picture that is narrower than `place_columns` takes that many columns all the same.
+fn draw_in_places(
+    pictures: &[Pixels],
+    place_columns: usize,
+    room: InlineRoom,
+    display: &Display,
+) -> Result<String, EncodeError> {
     let Cells { mut columns, mut rows } = room.frame;
     if pictures.is_empty() {
         return Ok(String::new());
@@ -41,7 +68,7 @@ pub fn draw_inline(pictures: &[Pixels], room: InlineRoom, display: &Display) -> 
     let is_in_narrow_pane = pane.as_ref().is_some_and(|pane| !pane.has_full_width);
     let display = &if is_in_narrow_pane { display.without_real_pixels() } else { *display };
     if !display.method.has_real_pixels() {
-        return Ok(draw_characters(pictures, columns, rows, display.method));
+        return Ok(draw_characters(pictures, place_columns, columns, rows, display.method));
     }
 
     // The cursor cannot go to a cell outside of the window.
@@ -55,7 +82,7 @@ pub fn draw_inline(pictures: &[Pixels], room: InlineRoom, display: &Display) -> 
     let mut column = 0;
     for picture in pictures {
         let sprite = display.sprite(picture, frame, Fit::Whole)?;
-        let next_column = column + sprite.cells.columns + GAP_COLUMNS;
+        let next_column = column + sprite.cells.columns.max(place_columns) + GAP_COLUMNS;
         sprites.push((column, sprite));
         column = next_column;
     }
@@ -133,5 +160,18 @@ mod tests {
         );
         let (first, second) = drawing.split_once("\x1b[13G").unwrap();
         assert!(first.contains(",c=10,r=1\x1b") && second.contains(",c=1,r=4\x1b"), "{drawing:?}");
+    }
+
+    #[test]
+    fn a_caption_begins_below_its_picture_even_if_that_is_narrow() {
+        let room = InlineRoom { frame: Cells { columns: 22, rows: 1 }, window: None };
+        let pictures = [gradient(2, 2), gradient(2, 2)];
+        let draw = |method| {
+            draw_with_captions(&pictures, &["a", "black and white"], room, &Display::with_method(method))
+                .unwrap()
+        };
+
+        assert_eq!(draw(Method::Shades), " @           @\na           black and\n");
+        assert!(draw(Method::Kitty).contains("\x1b[13G"));
     }
 }

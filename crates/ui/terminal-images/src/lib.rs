@@ -33,7 +33,7 @@ mod srgb;
 mod tmux;
 
 pub use ask::{TypedAhead, ask, take_typed_input, take_typed_text};
-pub use inline::{InlineRoom, draw_inline, write_drawing};
+pub use inline::{InlineRoom, draw_inline, draw_with_captions, write_drawing};
 pub use method::{Coarseness, Display, Method};
 pub use pixels::Pixels;
 pub use sprite::{Cells, Fit, Sprite, move_to};

@@ -36,6 +36,7 @@ impl RecentChat {
             }
             DoorTask::Ask(request) if !request.changes() => {}
             DoorTask::Show { .. }
+            | DoorTask::FilterSheet(_)
             | DoorTask::Repeat { .. }
             | DoorTask::Watch(_)
             | DoorTask::Local(_)

@@ -43,6 +43,7 @@ works  filter kid*.png contrast:8 --separate
 works  filter sky.png background:kid.png --show
 works  set-top edit.png
 works  preview kid.png sepia --width 8
+works  filters kid.png
 works  stage open kid.png
 works  info kid.png
 works  show kid.png --width 8

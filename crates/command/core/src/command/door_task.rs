@@ -16,7 +16,7 @@ use super::{Command, InAlbum, Reply, Request};
 use crate::arguments::context::{OwnerProof, PasswordSource, RecoveryWordsSource};
 use crate::settings::SettingChange;
 
-/// What a door has to do for a typed command. The requests in `Open`, `Show`, `Preview` and `Compare` ask the node for
+/// What a door has to do for a typed command. The requests in `Open`, `Show`, `Preview`, `FilterSheet` and `Compare` ask the node for
 /// the files of images; the door does the rest.
 #[derive(Debug, Clone, PartialEq)]
 pub enum DoorTask {
@@ -65,6 +65,8 @@ pub enum DoorTask {
         /// Whether to show the unfiltered image beside the result.
         beside: bool,
     },
+    /// Draw what the everyday filters make of an image.
+    FilterSheet(Request),
     /// Compare two images in the door's process, and draw both.
     Compare {
         request: Request,
@@ -206,6 +208,7 @@ impl DoorTask {
             DoorTask::Ask(request)
             | DoorTask::Open(request)
             | DoorTask::SaveToOutput(request)
+            | DoorTask::FilterSheet(request)
             | DoorTask::Show { request, .. } => request.only_album(),
             _ => None,
         }

@@ -14,7 +14,7 @@ pub static FEATURE: FeatureEntry = FeatureEntry {
         Entry::request::<editing::filter::Filter>(),
         Entry::request::<editing::filter::FilterMany>(),
         Entry::request::<editing::filter::EditPhotos>(),
-        Entry::typed::<editing::filters::Filters>("filters", Group::Images),
+        Entry::typed::<viewing::filters::Filters>("filters", Group::Images),
         Entry::typed::<viewing::preview::Preview>("preview", Group::Images),
         Entry::typed::<viewing::compare::Arguments>("compare", Group::Images),
         Entry::command::<editing::verify::Verify>(Group::Images),

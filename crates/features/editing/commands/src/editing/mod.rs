@@ -3,7 +3,6 @@
 mod algorithm_picture;
 pub mod apply;
 pub mod filter;
-pub mod filters;
 pub mod generated_background;
 pub mod lab;
 mod lab_hints;

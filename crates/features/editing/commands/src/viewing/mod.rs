@@ -2,6 +2,7 @@
 
 pub mod browse_album;
 pub mod compare;
+pub mod filters;
 pub mod open;
 pub mod picture_of;
 pub mod preview;

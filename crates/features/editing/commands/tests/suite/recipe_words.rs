@@ -47,6 +47,10 @@ fn the_recipe_begins_at_the_first_word_that_names_no_image() {
         ("brightness 999 sepia", "brightness: n 999 is out of range"),
         ("sepai and blur", "calotype filter small.bmp sepia+blur"),
         ("other sepia", "no image"),
+        ("text hello", "unknown filter \"text\"\nhint: calotype filters lists"),
+        ("border 10", "unknown filter \"border\"\nhint: calotype filters lists"),
+        ("sepia out.jpg", "calotype filter small.bmp sepia --as out.jpg"),
+        ("-colorspace Gray", "calotype filter small.bmp grayscale"),
     ] {
         let run = alice.run(&words(&format!("filter small.bmp {typed}")), "");
         assert!(run.code != 0 && run.err.contains(expected), "{typed}: {run:?}");
@@ -58,6 +62,27 @@ fn the_recipe_begins_at_the_first_word_that_names_no_image() {
     let both = alice.json(&words("filter small.bmp wave invert edges"));
     assert_eq!(both["recipe"], "invert+edges");
     assert_eq!(both["made"].as_array().unwrap().len(), 2);
+}
+
+#[test]
+fn the_filters_of_a_photo_are_one_sheet_that_fits_the_screen() {
+    let world = World::new();
+    let home = album(&world);
+    add_photos(&world, &home);
+
+    let sheet = home.ok(&["filters", "small.bmp"]);
+    assert!(sheet.lines().count() <= 21 && sheet.lines().all(|line| line.len() <= 80), "{sheet}");
+    assert!(
+        sheet.ends_with("\nsepia               black and white     cartoon             pencil\n"),
+        "{sheet}"
+    );
+
+    // Each picture has a place of 20 columns, and a line of shades has no letters.
+    let first_row: Vec<&str> = sheet.lines().take_while(|line| !line.contains("enhance")).collect();
+    let picture_at = |start: usize| -> Vec<String> {
+        first_row.iter().map(|line| format!("{line:80}")[start..start + 20].to_owned()).collect()
+    };
+    assert_ne!(picture_at(0), picture_at(60), "brighter changes nothing:\n{sheet}");
 }
 
 #[test]

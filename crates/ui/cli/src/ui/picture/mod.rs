@@ -4,6 +4,7 @@
 //! `terminal-images` draws. A command calls [`ask_terminal`] first; without that the terminal's variables decide how.
 
 mod decode;
+mod filter_sheet;
 
 use decoder::Decoder;
 use filters::Raster;
@@ -11,6 +12,7 @@ use terminal_images::{Cells, Display, InlineRoom, Pixels, TypedAhead};
 
 use self::decode::read_pixels;
 pub use self::decode::{decode_file, decode_with_metadata, turned_pixels};
+pub use self::filter_sheet::FilterSheet;
 use super::{Ui, shorten};
 use crate::api::{Result, ShownImage};
 use commands_core::printing::terminal_size;
