@@ -2,6 +2,7 @@
 
 use std::collections::BTreeSet;
 
+use cli::command_line::{self, TypedLine};
 use cli::names::{Spelling, to_camel_case};
 use cli::ui::Paint;
 use cli::ui::help::HelpPages;
@@ -219,6 +220,68 @@ fn the_help_of_each_command_begins_with_examples_and_fits_80_columns() {
 
     let help = page(Spelling::Slash, &["rateImage"]);
     assert!(help.lines().count() <= 30, "{help}");
+}
+
+#[test]
+fn on_a_terminal_the_help_of_each_command_fits_one_screen_and_its_examples_can_be_typed() {
+    for (spelling, parser) in
+        [(Spelling::Shell, cli::shell_parser()), (Spelling::Slash, cli::prompt_parser())]
+    {
+        let pages = HelpPages::new(spelling, Paint::Plain, 80).brief();
+        let mut topics = Vec::new();
+        for command in parser.get_subcommands() {
+            topics.push(vec![command.get_name()]);
+            topics.extend(command.get_subcommands().map(|inner| vec![command.get_name(), inner.get_name()]));
+        }
+
+        for topic in &topics {
+            // The line that was typed and the next prompt take the other two lines.
+            let help = pages.topic(topic).unwrap();
+            assert!(cli::ui::fold::fold(&help, 80).lines().count() <= 24 - 2, "{help}");
+            assert!(help.ends_with(" -v\n") || help.ends_with(" flags\n"), "{help}");
+
+            let examples = help.split("\n\n").nth(1).unwrap().strip_prefix("Examples:\n").unwrap();
+            for example in examples.lines().map(str::trim).filter(|line| !line.contains(['|', '>'])) {
+                let is_understood = match spelling {
+                    Spelling::Shell => cli::parse_shell(command_line::split(example).unwrap()).is_ok(),
+                    Spelling::Slash => match command_line::read(example) {
+                        Ok(TypedLine::Command(words)) => cli::parse_line(&words).is_ok(),
+                        _ => false,
+                    },
+                };
+                assert!(is_understood, "{example}");
+            }
+        }
+    }
+}
+
+#[test]
+fn the_brief_help_begins_with_the_simplest_example() {
+    let pages = HelpPages::new(Spelling::Slash, Paint::Plain, 80).brief();
+
+    for example in [
+        "/filter sunset.jpg sepia", "/show sunset.jpg", "/getImages", "/trash", "/stage open sunset.jpg",
+        "/export ~/trip-backup",
+    ] {
+        let help = pages.topic(&words_of(example)[..1]).unwrap();
+        assert!(help.contains(&format!("Examples:\n  {example}\n")), "{help}");
+    }
+}
+
+#[test]
+fn a_terminal_gets_the_rest_of_the_help_and_of_the_filters_with_v() {
+    let world = World::new();
+    let home = world.home("alice");
+    let on_terminal =
+        |line: &[&str]| crate::world::terminal::Person::start(&home.command(line), 80, 24).last().0;
+
+    for (line, rare) in
+        [(&["help", "filter"][..], "ffmpeg"), (&["filter", "--help"], "ffmpeg"), (&["filters"], "kuwahara")]
+    {
+        assert!(!on_terminal(line).contains(rare), "{line:?}");
+        assert!(on_terminal(&[line, &["-v"]].concat()).contains(rare), "{line:?}");
+        assert!(home.ok(line).contains(rare), "{line:?}");
+    }
 }
 
 #[test]

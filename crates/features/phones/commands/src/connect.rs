@@ -36,6 +36,7 @@ const PHONE_ALBUMS_MAX: usize = 64;
 /// Both work while calotype is running on this computer. The password and the folder's address are shown only once.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
+  calotype connect phone
   calotype connect phone --label pixel
   calotype connect phone --album trip --see
   calotype connect phone --renew 3f2a9c1b

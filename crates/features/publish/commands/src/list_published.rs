@@ -29,6 +29,7 @@ use commands_core::selection::select::SelectFlags;
 /// keeps working until the other computer learns that it was ended, and is listed until that computer confirms it.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
+  calotype published
   calotype published --change 3f2a9c1b --tag best --no-originals
   /published --end 3f2a9c1b")]
 pub struct Arguments {

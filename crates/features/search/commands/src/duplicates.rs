@@ -28,7 +28,7 @@ use commands_core::selection::select::{SelectFlags, stack_remark};
 /// Names and flags select the groups in which at least one copy matches. --limit and --offset count groups.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
-  calotype duplicates --album trip
+  calotype duplicates
   calotype duplicates --by bob --since 3d
   calotype duplicates --all-albums
   /duplicates sunset.jpg")]

@@ -32,7 +32,7 @@ use commands_core::progress::report_progress;
 /// faces.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
-  calotype index --yes
+  calotype index
   calotype index --faces
   /index --models ~/Downloads/siglip")]
 pub struct Arguments {

@@ -15,7 +15,7 @@ use commands_core::settings::{SettingChange, Settings};
 /// effect after a restart.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
-  calotype config show --origin
+  calotype config show
   calotype config set upload_limit 5Mbit/s
   calotype config unset upload_limit
   /config show --origin

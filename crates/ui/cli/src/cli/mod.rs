@@ -89,6 +89,8 @@ pub enum ShellCommand {
 
 /// List the everyday commands, or explain a command or a group of them
 ///
+/// On a terminal, the help of a command fits on one screen. With -v, or in a pipe, it is complete.
+///
 /// Besides commands and groups, there are three topics. The topic all lists every command, flags explains the flags that
 /// every command takes, and selecting explains the flags that select images.
 #[derive(Debug, Args)]

@@ -29,7 +29,7 @@ use node::photos::{PhotoCount, Photos};
 #[allow(rustdoc::broken_intra_doc_links, reason = "the help is plain text")]
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
-  calotype get-images --album trip
+  calotype get-images
   calotype get-images --sort rating --min-rating 4 --limit 20
   calotype get-images --all-albums --taken 2024
   /getImages --taken 2024-07..2024-08 --tag beach

@@ -34,6 +34,7 @@ const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
 /// link exists.
 #[derive(Debug, Args)]
 #[command(after_help = "Example:
+  calotype guest-link
   calotype guest-link --label grandma --for 30d
   /guestLink --add --originals")]
 pub struct Arguments {

@@ -25,6 +25,7 @@ const LIMIT_MAX: u64 = 5000;
 /// "perhaps". To name faces, use /nameFaces. The gallery shows them under People.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize, Args)]
 #[command(after_help = "Example:
+  calotype faces
   calotype faces --person Grandma
   /faces 12 --hide")]
 pub struct Faces {

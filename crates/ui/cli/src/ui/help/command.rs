@@ -6,7 +6,11 @@ use super::layout::{GAP, Row};
 use super::{FLAGS_TOPIC, HelpPages, SELECTING_TOPIC, summary_of};
 use crate::api::SelectFlags;
 use crate::cli::aliases;
-use crate::cli::names::Spelling;
+use crate::cli::names::{self, Spelling};
+
+/// The smallest usual terminal has 24 lines. Two of them hold the line that was typed and the next prompt.
+const BRIEF_LINES_MAX: usize = 22;
+const BRIEF_EXAMPLES_MAX: usize = 5;
 
 impl HelpPages {
     /// The page of a command such as `stage`, or of one within it such as `stage open`.
@@ -31,21 +35,70 @@ impl HelpPages {
         let inner_row = |inner: &Command| (inner.get_name().to_owned(), summary_of(inner));
         let inner_commands: Vec<Row> = command.get_subcommands().map(inner_row).collect();
 
-        let sections = [
-            layout.paragraphs(&summary_of(command)),
-            layout.heading("Examples:") + &self.examples(outer, inner),
-            self.usage(command, aliases::alias_of(outer.get_name())),
-            layout.paragraphs(&description_of(command)),
-            self.list("Commands:", &inner_commands),
-            self.list("Arguments:", &rows_of(positionals)),
-            self.list("Options:", &rows_of(flags)),
-            self.selecting_block(&selecting_flags),
-            layout.paragraphs(&format!(
-                "Every command also takes --album, --json and --yes: /help {FLAGS_TOPIC}"
-            )),
-        ];
-        let sections: Vec<String> = sections.into_iter().filter(|section| !section.is_empty()).collect();
-        sections.join("\n")
+        let mut examples = examples_of(outer, inner);
+        if self.is_brief {
+            examples = simplest_examples(&examples, layout.spelling);
+        } else {
+            // Those for the place where the help is read come first.
+            examples.sort_by_key(|example| !is_written_for(example, layout.spelling));
+        }
+
+        let head = join_sections(&[
+            &layout.paragraphs(&summary_of(command)),
+            &(layout.heading("Examples:") + &examples.join("\n") + "\n"),
+            &self.usage(command, aliases::alias_of(outer.get_name())),
+        ]);
+        let description = description_of(command);
+        let commands = self.list("Commands:", &inner_commands);
+        let options = rows_of(flags);
+        let shared_flags = format!("Every command also takes --album, --json and --yes: /help {FLAGS_TOPIC}");
+
+        let whole_page = join_sections(&[
+            &head,
+            &layout.paragraphs(&description),
+            &commands,
+            &self.list("Arguments:", &rows_of(positionals)),
+            &self.list("Options:", &options),
+            &self.selecting_block(&selecting_flags),
+            &layout.paragraphs(&shared_flags),
+        ]);
+        if !self.is_brief || self.fits_screen(&whole_page) {
+            return whole_page;
+        }
+
+        let first_paragraph = layout.paragraphs(description.split("\n\n").next().unwrap_or_default());
+        self.fill_screen(head, [commands, first_paragraph], &options, &self.way_to_rest(outer, inner))
+    }
+
+    /// A page of `head` and `foot`. Between them stand those of `sections` that fit, and then as many options as fit.
+    fn fill_screen(&self, head: String, sections: [String; 2], options: &[Row], foot: &str) -> String {
+        let fits = |page: &str, section: &str| self.fits_screen(&join_sections(&[page, section, foot]));
+
+        let mut page = head;
+        for section in sections {
+            if fits(&page, &section) {
+                page = join_sections(&[&page, &section]);
+            }
+        }
+
+        let mut longest_first =
+            (1..=options.len()).rev().map(|count| self.list("Options:", &options[..count]));
+        let first_options = longest_first.find(|list| fits(&page, list)).unwrap_or_default();
+        join_sections(&[&page, &first_options, foot])
+    }
+
+    /// The terminal folds an example that is too long for one line.
+    fn fits_screen(&self, page: &str) -> bool {
+        terminal::fold::fold(page, self.layout.columns).lines().count() <= BRIEF_LINES_MAX
+    }
+
+    /// The last line of a page that leaves something out.
+    fn way_to_rest(&self, outer: &Command, inner: Option<&Command>) -> String {
+        let mut topic = self.layout.command_name(outer.get_name()).replace('/', "");
+        if let Some(inner) = inner {
+            topic = format!("{topic} {}", inner.get_name());
+        }
+        self.layout.paragraphs(&format!("More: /help {topic} -v"))
     }
 
     /// `help flags`.
@@ -80,25 +133,6 @@ impl HelpPages {
             self.list("Which images:", &rows_of(selecting_flag_definitions().get_arguments())),
         ];
         sections.join("\n")
-    }
-
-    /// The examples as they are written, since only the shell has pipes and only the prompt has texts without quotes. Those for
-    /// the place where the help is read come first.
-    fn examples(&self, outer: &Command, inner: Option<&Command>) -> String {
-        let text = outer.get_after_help().map(ToString::to_string).unwrap_or_default();
-        let mut examples: Vec<&str> = text.lines().skip(1).collect();
-
-        // A command within another one has no examples of its own.
-        if let Some(inner) = inner {
-            let is_about_inner = |example: &&str| example.split(' ').any(|word| word == inner.get_name());
-            if examples.iter().any(is_about_inner) {
-                examples.retain(is_about_inner);
-            }
-        }
-
-        let is_at_prompt = self.layout.spelling == Spelling::Slash;
-        examples.sort_by_key(|example| example.trim_start().starts_with('/') != is_at_prompt);
-        examples.iter().map(|example| format!("{example}\n")).collect()
     }
 
     fn usage(&self, command: &Command, alias: Option<&str>) -> String {
@@ -137,6 +171,67 @@ impl HelpPages {
         }
         self.layout.heading(heading) + &self.layout.rows(rows)
     }
+}
+
+/// Puts an empty line between the sections that have text.
+fn join_sections(sections: &[&str]) -> String {
+    let with_text: Vec<&str> = sections.iter().copied().filter(|section| !section.is_empty()).collect();
+    with_text.join("\n")
+}
+
+/// The lines of a command's examples, as they are written.
+fn examples_of(outer: &Command, inner: Option<&Command>) -> Vec<String> {
+    let text = outer.get_after_help().map(ToString::to_string).unwrap_or_default();
+    let mut examples: Vec<String> = text.lines().skip(1).map(str::to_owned).collect();
+
+    // A command within another one has no examples of its own.
+    if let Some(inner) = inner {
+        let is_about_inner = |example: &String| example.split(' ').any(|word| word == inner.get_name());
+        if examples.iter().any(is_about_inner) {
+            examples.retain(is_about_inner);
+        }
+    }
+    examples
+}
+
+fn is_written_for(example: &str, spelling: Spelling) -> bool {
+    example.trim_start().starts_with('/') == (spelling == Spelling::Slash)
+}
+
+/// The examples with the fewest flags, as they are typed where the help is read. Equally simple ones keep their order.
+fn simplest_examples(examples: &[String], spelling: Spelling) -> Vec<String> {
+    let mut simplest: Vec<String> = Vec::new();
+
+    // What follows an empty line, such as the story of `demo`, is no command.
+    for example in examples.iter().take_while(|example| !example.is_empty()) {
+        // A person reads this page, and has no use for JSON.
+        let example = example.trim_end_matches(" --json");
+
+        if let Some(respelled) = respell_example(example, spelling).filter(|it| !simplest.contains(it)) {
+            simplest.push(respelled);
+        }
+    }
+
+    simplest.sort_by_key(|example| example.matches(" -").count());
+    simplest.truncate(BRIEF_EXAMPLES_MAX);
+    simplest
+}
+
+/// `None` if the example needs the other place, since only the shell has pipes and only the prompt has texts without quotes.
+fn respell_example(example: &str, spelling: Spelling) -> Option<String> {
+    if is_written_for(example, spelling) {
+        return Some(example.to_owned());
+    }
+    if example.contains(['|', '>', '?', '"', '\'']) {
+        return None;
+    }
+
+    let line = example.trim_start().trim_start_matches("calotype ").trim_start_matches('/');
+    let (name, arguments) = line.split_at(line.find(' ').unwrap_or(line.len()));
+    Some(match spelling {
+        Spelling::Slash => format!("{GAP}/{}{arguments}", names::to_camel_case(name)),
+        Spelling::Shell => format!("{GAP}calotype {}{arguments}", names::to_kebab_case(name)),
+    })
 }
 
 /// A command that has only the flags that choose images.

@@ -5,6 +5,7 @@
 //! | `help` | the everyday commands, and the groups | `overview.rs` |
 //! | `help GROUP`, `help all` | a line for each command | `groups.rs` |
 //! | `help COMMAND`, `COMMAND --help` | its examples, what it does, its arguments | `command.rs` |
+//! | the same on a terminal, without `-v` | as much of that as fits on one screen | `command.rs` |
 //! | `help flags`, `help selecting` | the flags that many commands share | `command.rs` |
 //!
 //! The texts are the doc comments of the commands' arguments, which clap collects. The pages are laid out here, since clap knows
@@ -24,6 +25,7 @@ use crate::cli::aliases;
 use crate::cli::names::{self, Spelling};
 use crate::cli::parse::parser_for;
 use crate::cli::plain_words::plain_words;
+use commands_core::printing::terminal_size::is_for_person;
 
 /// Width of the smallest usual terminal, in columns. Help for a pipe has it too.
 const USUAL_COLUMNS: usize = 80;
@@ -38,11 +40,18 @@ const SELECTING_TOPIC: &str = "selecting";
 pub struct HelpPages {
     parser: &'static clap::Command,
     layout: Layout,
+    /// Whether the page of a command has to fit on one screen.
+    is_brief: bool,
 }
 
 impl HelpPages {
     pub fn new(spelling: Spelling, paint: Paint, columns: usize) -> Self {
-        Self { parser: parser_for(spelling), layout: Layout { spelling, paint, columns } }
+        Self { parser: parser_for(spelling), layout: Layout { spelling, paint, columns }, is_brief: false }
+    }
+
+    /// The pages as a person gets them without `-v`.
+    pub fn brief(self) -> Self {
+        Self { is_brief: true, ..self }
     }
 
     /// The pages as they fit this output.
@@ -51,7 +60,10 @@ impl HelpPages {
             return Self::new(ui.spelling, Paint::Plain, USUAL_COLUMNS);
         }
         let columns = super::screen_columns().unwrap_or(USUAL_COLUMNS).min(COLUMNS_MAX);
-        Self::new(ui.spelling, ui.out, columns)
+        let pages = Self::new(ui.spelling, ui.out, columns);
+
+        // A pipe gets everything, since scripts and pagers read it.
+        if is_for_person() && !ui.is_verbose { pages.brief() } else { pages }
     }
 
     /// The page for the words after `help`.
@@ -72,12 +84,17 @@ impl HelpPages {
 
     /// The page for a line with `--help` in it. `words` are those after the program's name.
     pub fn for_line(&self, words: &[String]) -> String {
-        self.command(&plain_words(words, self.parser)).unwrap_or_else(|| self.overview())
+        // The parser has stopped at `--help`, so nobody has read the line's `-v`.
+        let is_verbose = words.iter().any(|word| word == "-v" || word == "--verbose");
+        let pages = Self { is_brief: self.is_brief && !is_verbose, ..*self };
+
+        pages.command(&plain_words(words, self.parser)).unwrap_or_else(|| self.overview())
     }
 
     /// The page of the command that the words begin with, such as `stage` or `stage open`.
     fn command(&self, words: &[impl AsRef<str>]) -> Option<String> {
-        let name = names::to_kebab_case(words.first()?.as_ref().trim_start_matches('/'));
+        let typed = words.first()?.as_ref().trim_start_matches('/');
+        let name = names::to_kebab_case(names::in_known_case(typed, self.layout.spelling));
         let outer = self.parser.find_subcommand(aliases::resolve(&name))?;
         let inner = words.get(1).and_then(|word| outer.find_subcommand(word.as_ref()));
 

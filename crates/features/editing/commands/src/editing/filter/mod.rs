@@ -57,12 +57,12 @@ pub use crate::editing::together::Share;
 
 /// Add filtered versions of images; the originals do not change
 ///
-/// A recipe is one filter, written as FILTER[:parameters], or several filters joined with +. /filters lists the filters,
-/// and /preview shows the result without adding anything. Everyday words work too: `blur 3`, `black and white`,
-/// `rotate left`, `crop square`, `resize 50%`, and all names of the gallery's editor.
+/// A recipe is one filter, or several joined with +. /filters lists them, and /preview shows the result without adding
+/// anything.
 ///
-/// A length that you leave out grows with the photo: `blur` is blur:8 on a photo of 4000 pixels. With --lab it is the value
-/// that /filters shows.
+/// Type a filter in everyday words, such as `blur 3` and `rotate left`, by its name in the gallery's editor, or as
+/// FILTER[:parameters]. A length that you leave out grows with the photo: `blur` is blur:8 on a photo of 4000 pixels. With
+/// --lab it is the value that /filters -v shows.
 ///
 /// Give the names of one or more images, or patterns such as 'IMG*'. With --all, the recipe is applied to every image that
 /// matches the selection flags. Patterns and --all select only originals, unless you use --filter. Images that already have
@@ -92,18 +92,19 @@ pub use crate::editing::together::Share;
 #[derive(Debug, Args)]
 #[command(override_usage = "calotype filter [OPTIONS] [NAME]... <RECIPE>")]
 #[command(after_help = "Example:
+  /filter sunset.jpg sepia
+  /filter sunset.jpg black and white, then crop square
+  calotype filter sunset.jpg moon.jpg enhance
+  calotype filter sunset.jpg brighter --show
   calotype filter sunset.jpg grayscale+blur:2 --as dusk.jpg
   calotype filter --all enhance --show
   calotype filter 'IMG*' like:sunset.jpg --show
   calotype filter scan.jpg crop:0,0,1800,1200 --separate --as 1974.jpg
-  calotype filter look:sepia --min-rating 4
+  calotype filter sepia --min-rating 4
   calotype filter --all oil:6 --lab http://studio:8480
   calotype filter sunset.jpg 'dream:a castle in fog' --lab https://lab.example.org
   calotype filter anna.jpg 'background:dream:a beach' --lab http://studio:8480
   calotype filter --all style:starry --together
-  /filter sunset.jpg sepia
-  /filter sunset.jpg black and white, then crop square
-  /filter moon.jpg 'IMG_00*' auto
   /filter resize:1024 --by bob --name 'IMG*'")]
 #[allow(
     rustdoc::broken_intra_doc_links,
@@ -114,6 +115,9 @@ pub struct Arguments {
     // One argument: clap cannot tell the last of several words where a flag stands between them.
     #[arg(id = "words", value_names = ["NAME", "RECIPE"], num_args = 1.., required = true)]
     pub words: Vec<String>,
+    /// Apply the recipe to each photo's current edit, and show the result in the album
+    #[arg(long, conflicts_with_all = ["lab", "together"])]
+    pub show: bool,
     /// Name of the new version
     #[arg(long = "as", value_name = "NAME2", conflicts_with = "all")]
     pub new_name: Option<String>,
@@ -129,9 +133,6 @@ pub struct Arguments {
     /// Which of them.
     #[command(flatten)]
     pub select: SelectFlags,
-    /// Apply the recipe to each photo's current edit, and show the result in the album
-    #[arg(long, conflicts_with_all = ["lab", "together"])]
-    pub show: bool,
     /// Add the result as a separate photo
     #[arg(long, conflicts_with_all = ["show", "lab", "together"])]
     pub separate: bool,
