@@ -99,13 +99,14 @@ error: no image "dog.jpg" in trip
 hint: /getImages lists what is here
 bob@trip (offline) > /getOrSet casa-mila.webp
 trip: OR-set, add wins, 2 elements of casa-mila.webp
-replica  bob/7752  9 ops
-digest   c2c5baadc2b076056fb786254bf791e36091cc6fac336ea37060987a8a2a5f2b
-clock    alice/f70b:20  bob/7752:3  carol/12f2:2
 
 elements
 alice/f70b:5  image  casa-mila.webp  1020×680  61.8 kB
 bob/7752:2    image  casa-mila.webp  1020×680  61.8 kB
+
+replica  bob/7752  9 ops
+digest   c2c5baadc2b076056fb786254bf791e36091cc6fac336ea37060987a8a2a5f2b
+clock    alice/f70b:20  bob/7752:3  carol/12f2:2
 bob@trip (offline) > /online
 online again
 trip: merged with alice and carol

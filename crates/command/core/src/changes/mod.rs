@@ -15,3 +15,4 @@ pub mod purged;
 pub mod removers;
 pub mod summaries;
 pub mod without_copy;
+pub mod writers;

@@ -1,15 +1,19 @@
-//! A moment in an album's history as people type it, for `--at` and `diff`: the ID of a change, a member, or a time.
+//! A moment in an album's history as people type it, for `--at` and `diff`: the ID or a dot of a change, a member, or a time.
 
 use std::convert::Infallible;
 use std::str::FromStr;
 
+use crdt::FactId;
 use crdt::past::Point;
 
 use crate::arguments::when::parse_since;
+use crate::changes::writers::op_with_dot;
 use crate::prelude::*;
 use crate::selection::select::users_named;
 
-const HINT: &str = "name a change by its ID from \0/log, a member, or a time such as 10m or 2026-01-31T18:30";
+const HINT: &str =
+    "name a change by its ID from \0/log or by a dot, a member, or a time such as 10m or 2026-01-31T18:30";
+const LATER_TIME_HINT: &str = "name a later time, or a change by its ID from \0/log";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct Moment {
@@ -49,12 +53,18 @@ impl Moment {
         }
 
         if let Some(time_ms) = self.time_ms {
-            return node.point_at_time(album, time_ms)?.ok_or_else(|| {
+            // Before an album was made, nobody had anything of it.
+            let nothing = is_made_after(album, time_ms).then(Point::default);
+            return node.point_at_time(album, time_ms)?.or(nothing).ok_or_else(|| {
                 let time = terminal::time::date_and_time(&rfc3339(time_ms));
                 let message =
                     format!("this computer has no record of what it had of {} at {time}", album.name());
-                Failure::new(Code::NotFound, message, "name a later time, or a change by its ID from \0/log")
+                Failure::new(Code::NotFound, message, LATER_TIME_HINT)
             });
+        }
+
+        if let Some(point) = op_with_dot(node, album, text)?.and_then(|op| album.point_of_command(&op)) {
+            return Ok(point);
         }
 
         let not_found = format!("{text:?} is no change or member of {}, and no time", album.name());
@@ -68,6 +78,13 @@ impl Moment {
         let mut archives = node.predecessors_of(album).into_iter().filter_map(|id| node.engine.album(&id));
         archives.find(|archive| !archive.ops_named(&self.text).is_empty())
     }
+}
+
+/// Whether the album is younger than this time, by the clock of whoever made it.
+fn is_made_after(album: &Album, time_ms: u64) -> bool {
+    let Some(op) = album.genesis_op() else { return false };
+    let first_fact = FactId { actor: op.header.actor, seq: op.header.first, header: op.hash };
+    matches!(album.read_fact(&first_fact), Some(Fact::Genesis { at, .. }) if at > time_ms)
 }
 
 /// The op whose ID begins with these digits, if there is one.
@@ -103,6 +120,12 @@ fn turn_back(mut snapshot: Box<Snapshot>, id: AlbumId, moment: &Moment) -> Resul
     let album = album_here(&snapshot, id)?;
     let earlier = album.at(&moment.find(&snapshot, album)?);
     if !earlier.has_genesis() {
+        if let Some(time_ms) = moment.time_ms {
+            let time = terminal::time::date_and_time(&rfc3339(time_ms));
+            let message = format!("{} did not exist yet at {time}", album.name());
+            return Err(Failure::new(Code::NotFound, message, LATER_TIME_HINT));
+        }
+
         let message = format!("{} is not known to have anything of {}", moment.text, album.name());
         return Err(Failure::new(Code::NotFound, message, "\0/peers shows who is connected"));
     }

@@ -40,7 +40,7 @@ pub struct GetImages {
     pub all: AllAlbumsFlag,
     #[command(flatten)]
     pub select: SelectFlags,
-    /// Show the album as it was at a change's ID or a time, or as a member has it (see /diff)
+    /// Show the album as it was at a change's ID, a dot or a time, or as a member has it (see /diff)
     #[arg(long, value_name = "MOMENT")]
     pub at: Option<Moment>,
     /// The request has what these mean in `select`.

@@ -29,7 +29,7 @@ const LINES_PER_IMAGE: usize = 6;
 pub struct GetMetadata {
     #[command(flatten)]
     pub select: SelectFlags,
-    /// Show the album as it was at a change's ID or a time, or as a member has it (see /diff)
+    /// Show the album as it was at a change's ID, a dot or a time, or as a member has it (see /diff)
     #[arg(long, value_name = "MOMENT")]
     pub at: Option<Moment>,
 }

@@ -10,20 +10,21 @@ use commands_core::prelude::*;
 
 /// Show what differs between two moments, or what a member lacks
 ///
-/// A moment is the ID of a change from /log, a time, or a member. A change means that change with all that its author had
-/// seen. A time, such as 10m or 2026-01-31T18:30, means what this computer had then. A member means what they were last
-/// known to have; they may have got more from others since.
+/// A moment is a change, a time, or a member. A change, given by its ID from /log or by a dot such as alice:26, means that
+/// change with all that its author had seen. A time, such as 10m or 2026-01-31T18:30, means what this computer had then. A
+/// member means what they were last known to have; they may have got more from others since.
 ///
 /// The lines are the elements of /getOrSet. Those with + are only in the second album, and those with - only in the first.
 /// To see a whole album as it was, use --at with /getImages, /getMetadata or /getOrSet.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype diff 1h
+  calotype diff alice:26 alice:28
   calotype diff 64ee1c88 5b63f08f --json
   /diff bob")]
 pub struct Diff {
     /// The first moment
-    #[arg(value_name = "FROM")]
+    #[arg(value_name = "FROM", default_value = "1h")]
     pub from: Moment,
     /// The second moment
     #[arg(value_name = "TO", default_value = "now")]

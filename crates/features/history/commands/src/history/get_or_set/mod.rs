@@ -18,14 +18,12 @@ use serde_json::Value;
 pub(crate) use self::page::{WriterNames, value_text};
 use commands_core::changes::history_reader::find_past_image;
 use commands_core::changes::moment::{Moment, read_album_at};
+pub use commands_core::changes::writers::Actor;
+pub(crate) use commands_core::changes::writers::list_actors;
 use commands_core::prelude::*;
 
 /// Edits that a peer lacks in the example of what would be sent, unless `--behind` says otherwise.
 const EDITS_BEHIND_DEFAULT: usize = 10;
-/// Digits of a device's key that an actor's name has; more if they do not tell the album's devices apart.
-const DEVICE_DIGITS: usize = 4;
-/// Hex digits of a device's key.
-const KEY_DIGITS: usize = 64;
 
 /// Show the album's CRDT (elements, dots, clock), for developers
 ///
@@ -36,9 +34,9 @@ const KEY_DIGITS: usize = 64;
 ///
 /// Removed elements are listed with the ops that removed them. Held ops are those whose authors lacked permission.
 ///
-/// The output then shows what each strategy would send: op sends each edit separately, delta sends the missing edits as one
-/// group (Almeida et al. 2018), and state sends everything. Two replicas have equal digests if and only if they have
-/// converged.
+/// A terminal gets the newest elements that fit. With -v it gets all, and what each strategy would send: op sends each edit
+/// separately, delta sends the missing edits as one group (Almeida et al. 2018), and state sends everything. Two replicas
+/// have equal digests if and only if they have converged.
 #[derive(Debug, Clone, Default, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype get-or-set --json
@@ -54,7 +52,7 @@ pub struct GetOrSet {
     /// Show what would be sent to a peer that lacks the last N edits
     #[arg(long, value_name = "N", default_value_t = EDITS_BEHIND_DEFAULT)]
     pub behind: usize,
-    /// Show the album as it was at a change's ID or a time, or as a member has it (see /diff)
+    /// Show the album as it was at a change's ID, a dot or a time, or as a member has it (see /diff)
     #[arg(long, value_name = "MOMENT")]
     pub at: Option<Moment>,
     /// Show only the elements of this image, live and removed
@@ -137,17 +135,6 @@ impl Element {
 
 /// (actor, seq): identifies one added fact.
 pub type RawDot = (String, u64);
-
-/// One writer of ops: a device of a user. A device has a new actor if its data folder was restored from a copy.
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct Actor {
-    /// Its id, base64url.
-    pub actor: String,
-    /// `user/device`, with the first digits of the device's key; `user/device/2` for the device's second actor.
-    pub name: String,
-    pub user: String,
-    pub device: String,
-}
 
 /// A fact that was removed.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -335,33 +322,6 @@ pub(crate) fn names_in_facts<'a>(
         names.extend(files.get(&file).map(|text| (text.to_string(), name)));
     }
     names
-}
-
-/// Lists the actors, each with a name: `user/device`, with enough digits to tell all devices apart. If a device has several
-/// actors, all but the first by id are numbered.
-pub(crate) fn list_actors(node: &Snapshot, album: &Album) -> Vec<Actor> {
-    let views = album.actor_views();
-    let mut actor_counts: BTreeMap<PublicKey, u64> = BTreeMap::new();
-    let digits = digits_to_tell_apart(views.iter().map(|view| view.device.hex()).collect());
-    let actors = views.iter().map(|view| {
-        let (user, device) = (node.name_of(&view.user), view.device.hex());
-        let actor_number = actor_counts.entry(view.device).or_default();
-        *actor_number += 1;
-        let mut name = format!("{user}/{}", &device[..digits]);
-        if *actor_number > 1 {
-            name.push_str(&format!("/{actor_number}"));
-        }
-        Actor { actor: view.actor.to_string(), name, user, device }
-    });
-    actors.collect()
-}
-
-/// How many first digits are needed so that no two of these keys, in hex, read the same.
-fn digits_to_tell_apart(mut keys: Vec<String>) -> usize {
-    keys.sort();
-    keys.dedup();
-    let tells_apart = |digits: usize| keys.windows(2).all(|pair| pair[0][..digits] != pair[1][..digits]);
-    (DEVICE_DIGITS..KEY_DIGITS).find(|digits| tells_apart(*digits)).unwrap_or(KEY_DIGITS)
 }
 
 fn strategy_costs(sizes: &Sizes, behind: usize) -> Vec<StrategyCosts> {

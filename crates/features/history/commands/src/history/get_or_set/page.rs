@@ -1,5 +1,5 @@
-//! Lays out the reply of `get-or-set`, the inner state of an album's CRDT, as text. The page has four parts: a summary, the facts
-//! (live and removed), the ops on hold, and what it would cost to send the album's edits.
+//! Lays out the reply of `get-or-set`, the inner state of an album's CRDT, as text. The page has four parts: the facts (live and
+//! removed), the ops on hold, what it would cost to send the album's edits, and the clock. That comes last, so it never scrolls away.
 //!
 //! A fact is an element of the set, such as an image or a rating. It is named by its dot, as in `alice/9f86:12`: the actor
 //! who wrote it, and its number there. An op is one signed edit; it is on hold if its author had no right to make it.
@@ -7,9 +7,10 @@
 use serde_json::Value;
 use terminal::table::Cell;
 
-use super::{Actor, Cost, Element, OrSet, RawDot};
+use super::{Actor, Cost, EDITS_BEHIND_DEFAULT, Element, OrSet, RawDot, StrategyCosts, Tombstone, cut_page};
 use commands_core::prelude::*;
 use commands_core::printing::layout::{Layout, WRITER_NAME_COLUMNS, width};
+use commands_core::printing::terminal_size::terminal_size;
 
 /// Width of an element's value, in columns, if the width of the screen is not known.
 const VALUE_COLUMNS: usize = 60;
@@ -17,38 +18,70 @@ const VALUE_COLUMNS: usize = 60;
 const VALUE_COLUMNS_MIN: usize = 8;
 /// What stands between two columns of a table.
 const GAP: &str = "  ";
+/// Rows of a terminal that are left for the typed line, a note and the next prompt.
+const ROWS_LEFT_FREE: usize = 4;
 
 impl Show for OrSet {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let layout = Layout { paint, columns };
         let image = self.image.as_deref();
-        let writers = WriterNames::new(&self.actors);
-        let out = [
-            self.summary(image, layout, &writers),
-            self.fact_tables(layout, &writers),
-            self.held_ops_table(layout, &writers),
-            self.cost_table(layout),
-        ];
         let shown_count = self.elements.len() as u64;
         let end = self.skipped + shown_count;
         let mut argument =
             self.at.as_ref().map(|at| format!(" --at {}", quote_if_needed(at))).unwrap_or_default();
         argument.extend(image.map(|name| format!(" {}", as_argument(name))));
         Page {
-            out: out.concat(),
+            out: self.text(Layout { paint, columns }, None),
             notes: String::new(),
             next: (end < self.total)
                 .then(|| format!("\0/getOrSet --limit {shown_count} --skip {end}{argument}")),
         }
     }
+
+    fn brief_page(&self, paint: Paint) -> Option<Page> {
+        // Whoever has typed `--limit`, `--skip` or `--behind` gets what they asked for.
+        let is_paged = (self.elements.len() as u64) < self.total;
+        let has_chosen_lag =
+            |costs: &StrategyCosts| costs.behind.edits != costs.empty.edits.min(EDITS_BEHIND_DEFAULT as u64);
+        if is_paged || self.sends.iter().any(has_chosen_lag) {
+            return None;
+        }
+
+        let (columns, rows) = terminal_size()?;
+        Some(self.page_that_fits(Layout { paint, columns: Some(columns) }, rows))
+    }
 }
 
 impl OrSet {
-    /// The album, this replica, the digest and the clock.
-    fn summary(&self, image: Option<&str>, layout: Layout, writers: &WriterNames<'_>) -> String {
+    /// The longest page that a screen with so many rows can show at once.
+    fn page_that_fits(&self, layout: Layout, rows: usize) -> Page {
+        let lines_max = rows.saturating_sub(ROWS_LEFT_FREE);
+        let fits = |limit: &usize| self.text(layout, Some(*limit)).lines().count() <= lines_max;
+        let limit = (1..=lines_max).rev().find(fits).unwrap_or(1);
+
+        let is_cut = self.elements.len().max(self.removed.len()).max(self.held_ops.len()) > limit;
+        let notes = if is_cut { "-v shows all elements\n" } else { "" };
+        Page { out: self.text(layout, Some(limit)), notes: notes.to_owned(), next: None }
+    }
+
+    /// With a limit, each list has only so many of its newest entries, and the costs are left out.
+    fn text(&self, layout: Layout, limit: Option<usize>) -> String {
+        let writers = WriterNames::new(&self.actors);
         let elements = human::count(self.total, "element", "elements");
-        let scope = image.map(|name| format!(" of {name}")).unwrap_or_default();
-        let mut out = layout.sentence(&format!("{}: OR-set, add wins, {elements}{scope}", self.album));
+        let scope = self.image.as_ref().map(|name| format!(" of {name}")).unwrap_or_default();
+
+        let parts = [
+            layout.sentence(&format!("{}: OR-set, add wins, {elements}{scope}", self.album)),
+            self.fact_tables(layout, &writers, limit),
+            self.held_ops_table(layout, &writers, limit),
+            if limit.is_none() { self.cost_table(layout) } else { String::new() },
+            self.summary(layout, &writers),
+        ];
+        parts.concat()
+    }
+
+    /// This replica, the digest and the clock.
+    fn summary(&self, layout: Layout, writers: &WriterNames<'_>) -> String {
+        let mut out = "\n".to_owned();
         let if_wide = |text: &'static str| if layout.is_wide() { text } else { "" };
         let name = match &self.replica {
             Some(actor) => writers.name(actor),
@@ -71,16 +104,17 @@ impl OrSet {
     }
 
     /// The live facts, and below them the removed ones.
-    fn fact_tables(&self, layout: Layout, writers: &WriterNames<'_>) -> String {
-        let names = self.names_by_hash();
+    fn fact_tables(&self, layout: Layout, writers: &WriterNames<'_>, limit: Option<usize>) -> String {
+        let (live, removed) = (cut_page(&self.elements, limit, 0), cut_page(&self.removed, limit, 0));
+        let names = self.names_by_hash(live, removed);
         let row = |dot, kind: &String, value, removers| FactRow {
             dot: writers.dot_text(dot),
             kind: kind.clone(),
             value: value_text(kind, value, &names),
             removers,
         };
-        let live_rows = self.elements.iter().map(|it| row(&it.dot, &it.kind, &it.value, String::new()));
-        let removed_rows = self.removed.iter().map(|it| {
+        let live_rows = live.iter().map(|it| row(&it.dot, &it.kind, &it.value, String::new()));
+        let removed_rows = removed.iter().map(|it| {
             let removers: Vec<String> = it.by.iter().map(|dot| writers.dot_text(dot)).collect();
             row(&it.dot, &it.kind, &it.value, format!("by {}", human::list_names(&removers, 2)))
         });
@@ -88,7 +122,7 @@ impl OrSet {
         // One set of widths for both lists, so that they line up.
         let widths = FactWidths::of(live_rows.iter().chain(&removed_rows), layout);
         let cells = |row: &FactRow| row.cells(&widths, layout);
-        let mut out = layout.heading(&self.elements_title());
+        let mut out = layout.heading(&self.elements_title(live.len() as u64));
         out.push_str(&layout.table(live_rows.iter().map(cells).collect()));
         if !removed_rows.is_empty() {
             out.push_str(&layout.heading(&title("removed", removed_rows.len() as u64, self.removed_total)));
@@ -97,21 +131,20 @@ impl OrSet {
         out
     }
 
-    fn held_ops_table(&self, layout: Layout, writers: &WriterNames<'_>) -> String {
-        if self.held_ops.is_empty() {
+    fn held_ops_table(&self, layout: Layout, writers: &WriterNames<'_>, limit: Option<usize>) -> String {
+        let held_ops = cut_page(&self.held_ops, limit, 0);
+        if held_ops.is_empty() {
             return String::new();
         }
-        let rows = self.held_ops.iter().map(|op| {
+        let rows = held_ops.iter().map(|op| {
             let facts = human::count(op.facts, "fact", "facts");
             vec![left(writers.dot_text(&op.dot)).paint(|t| layout.paint.dim(t)), left(facts)]
         });
-        layout.heading(&title("held ops", self.held_ops.len() as u64, self.held))
-            + &layout.table(rows.collect())
+        layout.heading(&title("held ops", held_ops.len() as u64, self.held)) + &layout.table(rows.collect())
     }
 
     /// The title of the live facts, with the range of the page.
-    fn elements_title(&self) -> String {
-        let shown_count = self.elements.len() as u64;
+    fn elements_title(&self, shown_count: u64) -> String {
         if shown_count == self.total {
             return "elements".to_owned();
         }
@@ -124,9 +157,13 @@ impl OrSet {
 
     /// The names of images by the hashes of their bytes, to name the image that a rating is about; and those of users by their
     /// ids. They come from `mentioned`, and from the images of the page.
-    fn names_by_hash(&self) -> BTreeMap<&str, &str> {
-        let live = self.elements.iter().map(|Element { value, .. }| value);
-        let facts = live.chain(self.removed.iter().map(|tombstone| &tombstone.value));
+    fn names_by_hash<'a>(
+        &'a self,
+        live: &'a [Element],
+        removed: &'a [Tombstone],
+    ) -> BTreeMap<&'a str, &'a str> {
+        let live = live.iter().map(|Element { value, .. }| value);
+        let facts = live.chain(removed.iter().map(|tombstone| &tombstone.value));
         let on_page =
             facts.filter_map(|value| Some((value.get("hash")?.as_str()?, value.get("name")?.as_str()?)));
         on_page.chain(self.mentioned.iter().map(|(id, name)| (id.as_str(), name.as_str()))).collect()
@@ -273,4 +310,36 @@ pub(crate) fn value_text(kind: &str, fact: &Value, names: &BTreeMap<&str, &str>)
     };
     let parts: Vec<String> = parts.into_iter().flatten().collect();
     if parts.is_empty() { shorten(&fact.to_string(), VALUE_COLUMNS) } else { parts.join("  ") }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_terminal_gets_the_newest_elements_that_fit_and_then_the_clock() {
+        let element = |seq: u64| Element {
+            dot: ("alice".to_owned(), seq),
+            kind: "image".to_owned(),
+            hash: None,
+            value: serde_json::json!({ "name": format!("{seq}.jpg") }),
+        };
+        let or_set = OrSet {
+            elements: (1..=50).map(element).collect(),
+            total: 50,
+            clock: [("alice".to_owned(), 50)].into(),
+            ..OrSet::default()
+        };
+
+        let brief = or_set.page_that_fits(Layout { paint: Paint::Plain, columns: Some(80) }, 24);
+        assert_eq!(brief.out.lines().count(), 20, "{}", brief.out);
+        assert!(brief.out.contains(" 50.jpg") && !brief.out.contains(" 1.jpg"), "{}", brief.out);
+        assert!(brief.notes.starts_with("-v"));
+
+        let whole = or_set.page(Paint::Plain, None).out;
+        assert!(whole.contains(" 1.jpg"), "{whole}");
+        for page in [brief.out, whole] {
+            assert!(page.ends_with("clock    alice:50\n"), "{page}");
+        }
+    }
 }
