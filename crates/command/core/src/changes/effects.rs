@@ -5,6 +5,7 @@
 //! right to it: it is kept, but has no effect.
 
 use super::edit_change::EditChange;
+use crdt::note::Field;
 use node::photos::PhotoCount;
 use std::collections::BTreeMap;
 
@@ -18,6 +19,9 @@ const NAME_COLUMNS: usize = 40;
 
 /// Up to so many photos are named in a sentence. More are counted.
 pub(super) const NAMED_MAX: usize = 3;
+
+/// If a change of many photos has more clauses, their ratings and notes are only counted.
+const CLAUSES_MAX: usize = 3;
 
 /// One command, as `log` and `undo` show it.
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -182,7 +186,48 @@ pub fn effects_text(effects: &[Effect]) -> String {
     let mut texts: Vec<String> = before.iter().filter(is_told).map(text).collect();
     texts.extend(rating_texts(after));
     texts.extend(after.iter().filter(is_told).map(text));
+    if texts.len() > CLAUSES_MAX
+        && let Some(text) = many_photos_text(effects)
+    {
+        return text;
+    }
     texts.join("; ")
+}
+
+/// `added 20 photos: a.jpg, b.jpg and 18 more; with 16 ratings and 3 captions`, as after a move or an import. `None` unless many
+/// photos came or went, and all other effects came or went with them.
+fn many_photos_text(effects: &[Effect]) -> Option<String> {
+    let (first, others) = effects.split_first()?;
+    let (Effect::Added(names) | Effect::Restored(names) | Effect::Removed(names)) = first else {
+        return None;
+    };
+    if names.photos.get() <= NAMED_MAX as u64 {
+        return None;
+    }
+
+    let is_removal = matches!(first, Effect::Removed(_));
+    let mut rating_count = 0;
+    let mut details = Vec::new();
+    for effect in others {
+        match effect {
+            Effect::Rated { stars, count, .. } if stars.is_none() == is_removal => {
+                rating_count += count.unwrap_or(1);
+            }
+            // A source note is about the album's phones.
+            Effect::Noted(notes) if !is_removal && notes.field != Field::Source => {
+                details.push(notes.counted())
+            }
+            Effect::Unnoted(notes) if is_removal && notes.field != Field::Source => {
+                details.push(notes.counted())
+            }
+            _ => return None,
+        }
+    }
+
+    if rating_count > 0 {
+        details.insert(0, human::count(rating_count, "rating", "ratings"));
+    }
+    Some(format!("{}; with {}", effect_text(first), human::list_names(&details, details.len())))
 }
 
 /// The same for a command that has carried photos into a successor. Its effects may be anybody's work.
@@ -331,5 +376,38 @@ impl RemovedEntry {
     pub fn names_for_people<'a>(entries: impl Iterator<Item = &'a Self> + Clone) -> Vec<String> {
         let has_original = entries.clone().any(|entry| !entry.is_version);
         entries.filter(|entry| !(has_original && entry.is_version)).map(|entry| entry.name.clone()).collect()
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn what_comes_with_many_photos_is_only_counted() {
+        let photos = PhotoCount::of_originals([false; 20].into_iter());
+        let names = ImageNames { count: 20, photos, images: Vec::new() };
+        let rated = |stars| Effect::Rated {
+            name: "a.jpg".to_owned(),
+            hash: BlobHash([1; 32]).into(),
+            stars: Some(stars),
+            before: None,
+            count: None,
+            photos,
+        };
+        let noted = |field, count| Effect::Noted(Notes { field, count, photos, notes: Vec::new() });
+
+        let mut effects = [
+            Effect::Added(names.clone()),
+            rated(3),
+            rated(5),
+            noted(Field::Caption, 3),
+            noted(Field::Tag, 12),
+        ];
+        assert_eq!(effects_text(&effects), "added 20 photos; with 2 ratings, 3 captions and 12 tags");
+
+        // These ratings cannot have gone with the photos.
+        effects[0] = Effect::Removed(names);
+        assert!(effects_text(&effects).contains("rated a.jpg 5 stars"));
     }
 }

@@ -137,7 +137,7 @@ impl Notes {
         if is_one { one } else { many }
     }
 
-    fn counted(&self) -> String {
+    pub(super) fn counted(&self) -> String {
         let (one, many) = nouns(self.field);
         human::count(self.count, one, many)
     }
