@@ -42,7 +42,9 @@ async fn print_notice(notice: Notice, control: &Control, ui: &Ui) -> std::io::Re
 
 pub(super) async fn messages(control: &Control, ui: &Ui) -> Result<(), CommandError> {
     let mut stream = control.follow_messages().await?;
-    ui.print_message("showing each message until you press Ctrl-C\n");
+    let shown =
+        if ui.json || ui.is_verbose { "each message" } else { "edits and pulls (-v shows each message)" };
+    ui.print_message(&format!("showing {shown} until you press Ctrl-C\n"));
 
     while let Some(message) = stream.next_message().await? {
         ui.print_message_line(&message)?;

@@ -4,7 +4,7 @@ use std::collections::BTreeMap;
 use std::fs::File;
 use std::process::Stdio;
 
-use cli::api::{LoseGossip, Net, Traffic};
+use cli::api::{DisturbGossip, Net, Traffic};
 use node::run::{clock_ms, rfc3339};
 use serde_json::Value;
 
@@ -124,13 +124,14 @@ fn the_lines_of_the_messages_add_up_to_the_totals_and_keep_captions_as_text() {
     wait_for("the caption", || lines.text().contains("second line").then_some(()));
     let text = lines.text();
     assert!(!text.contains('\u{202e}') && text.lines().all(|line| line.contains(['←', '→'])), "{text}");
+    assert!(text.contains("  pull ") && !text.contains("  have ") && !text.contains("  blobs "), "{text}");
 }
 
 #[test]
 fn only_the_peers_of_a_demo_lose_messages_and_a_story_with_losses_converges() {
     let world = World::new();
     let peers = world.trip(&["alice"]);
-    assert!(peers[0].control().ask(LoseGossip { percent: 100, repairs: false }.into()).is_err());
+    assert!(peers[0].control().ask(DisturbGossip { faults: None }.into()).is_err());
 
     let mut story = "alice > /createAlbum trip\nalice > /addImage a.jpg\n".to_owned();
     for name in ["bob", "carol"] {
@@ -148,11 +149,52 @@ fn only_the_peers_of_a_demo_lose_messages_and_a_story_with_losses_converges() {
 }
 
 #[test]
-fn the_past_opens_at_a_change_and_at_a_time() {
+fn a_story_reorders_repeats_and_delays_gossip_and_names_a_first_lost_change() {
+    let story = "
+        alice > /createAlbum trip
+        alice > /addImage a.jpg
+        alice > /addUser bob
+        bob > /enterAlbum trip
+        demo > /seed 7
+        demo > /reorder 100%
+        alice > /caption a.jpg Dawn
+        bob > /getImages
+        ! Dawn
+        alice > /rateImage a.jpg 5
+        bob sees: edits gossip alice:5 ... waiting for its past
+        bob sees: edits gossip alice:4 ... new
+        demo > /heal
+        demo > /repeat 100%
+        alice > /caption a.jpg Noon
+        bob sees: edits gossip ... Noon ... new
+        bob sees: edits gossip ... Noon ... known
+        demo > /heal
+        demo > /delay 20s
+        alice > /caption a.jpg Dusk
+        bob > /getImages
+        ! Dusk
+        demo > /heal
+        bob sees: edits gossip ... Dusk ... new
+        demo > /delay 200ms
+        alice > /caption a.jpg Night
+        bob sees: edits gossip ... Night ... new
+        demo > /heal
+        demo > /lose 100%
+        bob > /rateImage a.jpg 2
+        alice sees: edits gossip bob:1 ... lost";
+    played_steps(&World::new(), story);
+}
+
+#[test]
+fn the_past_opens_at_a_change_at_a_dot_and_at_a_time() {
     let world = World::new();
     let alice = album(&world);
     alice.ok(&["caption", "a.bmp", "Dawn"]);
     let change = last_change(&alice);
+    let state = alice.ok(&["get-or-set"]);
+    let dot = state.split_whitespace().last().unwrap();
+    let seq = dot.rsplit(':').next().unwrap();
+    let (short_dot, range) = (format!("alice:{seq}"), format!("alice:1-{seq}"));
 
     // Arrivals are noted to the second.
     let second = || clock_ms() / 1000;
@@ -162,7 +204,7 @@ fn the_past_opens_at_a_change_and_at_a_time() {
     alice.ok(&["caption", "a.bmp", "Dusk"]);
     alice.ok(&["remove-image", "b.bmp"]);
 
-    for moment in [&change[..8], &time] {
+    for moment in [&change[..8], time.as_str(), dot, short_dot.as_str(), range.as_str()] {
         assert_eq!(names(&alice.json(&["get-images", "--at", moment])), ["a.bmp", "b.bmp", "c.bmp"]);
         assert_eq!(alice.json(&["get-metadata", "--at", moment])["images"][0]["caption"], "Dawn");
         assert_eq!(alice.json(&["get-or-set", "--at", moment])["removed_total"], 0);
@@ -177,6 +219,12 @@ fn the_past_opens_at_a_change_and_at_a_time() {
     refused(&alice, &["get-images", "--at", "2001-01-01"], "not_found");
     refused(&alice, &["get-images", "--at", &change, "--all-albums"], "usage");
     refused(&alice, &["diff", "nobody"], "not_found");
+    refused(&alice, &["diff", "alice:999"], "not_found");
+
+    // The album is younger than an hour.
+    for words in [&["diff", "1h"][..], &["diff"]] {
+        assert_eq!(alice.json(words)["added"], alice.json(&["get-or-set"])["elements"]);
+    }
 
     let graph = alice.json(&["log", "--graph", "--limit", "1", "--offset", "1"]);
     assert_eq!(graph["graph"]["nodes"][0]["parents"], serde_json::json!([change]));

@@ -37,7 +37,7 @@ impl MessageLine {
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct SentOp {
     pub id: String,
-    /// Its author, if the album has any op of that writer.
+    /// Its author, if that writer's first op has reached this node.
     pub user: Option<String>,
     /// Its writer and its first number.
     pub dot: (String, u64),

@@ -7,6 +7,7 @@ use std::collections::BTreeSet;
 use std::path::{Path, PathBuf};
 
 use futures_util::future::join_all;
+use node::run::GossipFaults;
 use serde::Deserialize;
 
 use super::peer::Peer;
@@ -14,7 +15,7 @@ use super::process::{Process, own_command, wait_until};
 use super::samples;
 use super::settling::{self, Meetings, Unsettled};
 use super::world::list;
-use cli::api::{BlockAccount, Code, Failure, LoseGossip, Result};
+use cli::api::{BlockAccount, Code, DisturbGossip, Failure, Result};
 
 /// The name by which a story kills and restarts its central.
 pub(crate) const CENTRAL: &str = "central";
@@ -29,8 +30,10 @@ pub(crate) struct Cast {
     central: Option<Central>,
     /// The names of the peers in each group of a split. The peers that are in none form a group too.
     groups: Vec<Vec<String>>,
-    /// The share of the gossip that each peer loses, in percent. `None` unless a story is between `/lose` and `/heal`.
-    loss: Option<u8>,
+    /// What goes wrong with the gossip. `None` unless a story is between a command such as `/lose` and `/heal`.
+    faults: Option<GossipFaults>,
+    /// The seed of the faults, which outlasts `/heal`.
+    seed: u64,
     meetings: Meetings,
 }
 
@@ -60,7 +63,8 @@ impl Cast {
             peers: Vec::new(),
             central: None,
             groups: Vec::new(),
-            loss: None,
+            faults: None,
+            seed: 0,
             meetings: Meetings::new(),
         })
     }
@@ -155,20 +159,23 @@ impl Cast {
         self.enforce_groups().await
     }
 
-    /// From now on each peer loses this share of the gossip. `None` ends that, and has the peers fetch what they have lost.
-    pub(crate) async fn lose(&mut self, loss: Option<u8>) -> Result<()> {
-        // Comparing when the loss begins puts the next regular comparison off, so that it does not spoil the story.
-        let repairs = self.loss.is_some() != loss.is_some();
-        self.loss = loss;
+    /// From now on the gossip of each peer has these faults. `None` ends them, and has the peers fetch what they have lost.
+    pub(crate) async fn disturb(&mut self, faults: Option<GossipFaults>) -> Result<()> {
+        self.faults = faults.map(|faults| GossipFaults { seed: self.seed, ..faults });
 
         for peer in self.peers.iter().filter(|peer| peer.process.is_running()) {
-            peer.ask(LoseGossip { percent: loss.unwrap_or(0), repairs }).await?;
+            peer.ask(DisturbGossip { faults: self.faults }).await?;
         }
         Ok(())
     }
 
-    pub(crate) fn is_losing(&self) -> bool {
-        self.loss.is_some()
+    pub(crate) async fn set_seed(&mut self, seed: u64) -> Result<()> {
+        self.seed = seed;
+        self.disturb(self.faults).await
+    }
+
+    pub(crate) fn faults(&self) -> Option<GossipFaults> {
+        self.faults
     }
 
     /// The names of the peers in each group, with the group of those that the split has not named.
@@ -188,7 +195,7 @@ impl Cast {
     }
 
     /// Has each running peer block the peers of the other groups, and unblock those of its own. A peer that was killed catches up
-    /// with that when it has started again. Until then the other side's block keeps the two apart. The same goes for a loss.
+    /// with that when it has started again. Until then the other side's block keeps the two apart. The same goes for faults.
     async fn enforce_groups(&mut self) -> Result<()> {
         for position in 0..self.peers.len() {
             let own_group = self.group_of(&self.peers[position].name);
@@ -204,7 +211,7 @@ impl Cast {
             }
             peer.cut_off_from = strangers;
         }
-        self.lose(self.loss).await
+        self.disturb(self.faults).await
     }
 
     /// Kills a peer or the central without warning.
@@ -247,7 +254,7 @@ impl Cast {
             peer.start().await?;
         }
         self.split(&[]).await?;
-        self.lose(None).await?;
+        self.disturb(None).await?;
 
         for peer in &self.peers {
             let state = peer.replicas().await?;

@@ -96,7 +96,7 @@ fn check_pair(
         if !is_linked {
             return Err(Unsettled::NotYet(format!("{name} is not connected with {other_name}")));
         }
-        // Whoever has lost the other's last message cannot know that, and would find out only in half a minute.
+        // Whoever has not got the other's last message cannot know of it. The story goes on, since that is what it wants to show.
         let is_unaware =
             own.lost_heads.contains(&theirs.heads_root) || theirs.lost_heads.contains(&own.heads_root);
         if own.heads != theirs.heads && is_unaware {

@@ -19,10 +19,10 @@ use clap::Args;
 /// failure, `! TEXT` forbids a text, and `bob sees: TEXT` expects news. A comment starts with #. A photo that does not exist
 /// is generated. At the end, all peers are started and connected again, and must have the same albums and files.
 ///
-/// A story has commands of its own. `/split alice bob | carol` lets peers reach only their own group, `/lose 30%` drops that
-/// share of the gossip, and `/heal` ends both. `/kill NAME` and `/restart NAME` crash and start a peer, or the `central`.
-/// `/strategy op`, `delta` or `state` sets how the peer at the prompt sends its changes, and `/burst NAMES` shows what that
-/// costs.
+/// A story has commands of its own. `/split alice bob | carol` lets peers reach only their own group. `/lose 30%`,
+/// `/repeat 30%`, `/reorder 30%` and `/delay 2s` disturb the gossip, and `/seed 7` decides which messages are hit. `/heal` ends
+/// all that. `/kill NAME` and `/restart NAME` crash and start a peer, or the `central`. `/strategy op`, `delta` or `state` sets
+/// how the peer at the prompt sends its changes, and `/burst NAMES` shows what that costs.
 #[derive(Debug, Args)]
 #[command(group(clap::ArgGroup::new("played").args(["story", "interactive"]).multiple(true)))]
 #[command(after_help = "Example:
@@ -57,7 +57,7 @@ pub struct Demo {
     /// lost-message, lost-central, removed-member, strategies
     #[arg(value_name = "FILE", conflicts_with_all = ["gallery", "photos"])]
     pub story: Option<PathBuf>,
-    /// Show each message that a peer sends or gets in the story, as net --follow does
+    /// Show each message that a peer sends or gets in the story, as net --follow -v does
     #[arg(long, requires = "played")]
     pub messages: bool,
     /// Type for all peers at one prompt, after the story if one is given

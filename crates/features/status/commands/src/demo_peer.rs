@@ -1,7 +1,9 @@
-//! What only a peer of `calotype demo` does, for a story's `/lose`, `/heal` and `/burst`. Nobody can type these requests.
+//! What only a peer of `calotype demo` does, for a story's faults of the network and its `/burst`. Nobody can type these requests.
 //!
-//! Effects of `LoseGossip`: none.
+//! Effects of `DisturbGossip`: none.
 //! Effects of `RateInBurst`: none.
+
+use node::run::GossipFaults;
 
 use commands_core::prelude::*;
 
@@ -9,15 +11,13 @@ use commands_core::prelude::*;
 pub const DEMO_PEER_VARIABLE: &str = "CALOTYPE_DEMO_PEER";
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
-pub struct LoseGossip {
-    /// How much of the gossip that arrives is dropped from now on.
-    pub percent: u8,
-    /// Whether to fetch at once what was lost so far.
-    pub repairs: bool,
+pub struct DisturbGossip {
+    /// What goes wrong from now on with the gossip that arrives.
+    pub faults: Option<GossipFaults>,
 }
 
-impl Command for LoseGossip {
-    const NAME: &str = "lose-gossip";
+impl Command for DisturbGossip {
+    const NAME: &str = "disturb-gossip";
     const ACCESS: Access = Access::Terminal;
     const REVEALS: Reveals<Self> = Reveals::Nothing;
 
@@ -27,15 +27,8 @@ impl Command for LoseGossip {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         refuse_outside_demo()?;
 
-        let set_loss = move |node: &mut Node| {
-            let now = node.now();
-            node.engine.lose_gossip(self.percent);
-            if self.repairs {
-                node.engine.repair_losses(now);
-            }
-        };
-        call.node.with(set_loss).await?;
-        reply_done("the loss is set")
+        call.node.with(move |node| node.set_gossip_faults(self.faults)).await?;
+        reply_done("the faults are set")
     }
 }
 

@@ -39,7 +39,7 @@ pub struct Replica {
     pub digest: String,
     /// One hash of all heads, as gossip tells it.
     pub heads_root: String,
-    /// That hash of each peer whose last gossip message was lost.
+    /// That hash of each peer whose last gossip message was lost, or is still on its way.
     pub lost_heads: BTreeSet<String>,
     /// The hashes of the images whose files are here.
     pub files: BTreeSet<Hex<BlobHash>>,
@@ -80,7 +80,7 @@ fn read_replicas(node: &mut Node, is_offline: bool) -> Replicas {
     let blocked = node.known_devices.iter().filter(|(device, known)| node.is_blocked(device, known));
     let albums = node.engine.albums().filter(|album| !node::albums::is_hidden(node, &album.id()));
     let replica_of = |album: &Album| Replica {
-        lost_heads: node.engine.lost_heads(album.id()).map(|root| root.hex()).collect(),
+        lost_heads: node.unheard_heads(album.id()).iter().map(|root| root.hex()).collect(),
         is_merging: merging_albums.contains(&album.id()),
         ..read_replica(node, album, user)
     };

@@ -36,7 +36,7 @@ pub static FEATURE: FeatureEntry = FeatureEntry {
         Entry::request::<notices::TestNotice>(),
         Entry::request::<complete::Names>(),
         Entry::request::<meanings::LookUpWords>(),
-        Entry::request::<demo_peer::LoseGossip>(),
+        Entry::request::<demo_peer::DisturbGossip>(),
         Entry::request::<demo_peer::RateInBurst>(),
         Entry::request::<health::ReportJob>(),
         Entry::request::<health::Health>(),

@@ -112,7 +112,8 @@ impl Node {
                 self.take_stage_message(topic, from, payload);
             }
             net::Event::Gossip { topic, from, payload } => {
-                self.feed(Event::Gossip { album: topic, from, payload })
+                self.handle.blob_traffic.feed.note_new_writers(&payload);
+                self.take_gossip(topic, from, payload);
             }
             net::Event::Request { peer, body, reply } if exchange::is_request(&body) => {
                 exchange::answer(self, peer, &body, reply);
@@ -158,6 +159,7 @@ impl Node {
         self.note_what_links_show();
         exchange::on_link_down(self, &peer);
         self.response_times.remove(&peer);
+        self.faulty_network.on_link_down(&peer);
         self.known_helpers.remove_linked(&peer);
         self.remove_from_stages(peer);
         telling::on_link_down(self, &peer);

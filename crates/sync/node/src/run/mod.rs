@@ -17,6 +17,7 @@ pub(crate) mod change;
 mod clock;
 #[cfg(test)]
 pub(crate) mod disk_failure_tests;
+mod gossip_faults;
 mod handle;
 mod holding_back;
 mod large_edit;
@@ -50,6 +51,7 @@ pub(crate) use beat::BEAT;
 pub use beat::sleep_to_beat;
 pub use change::ChangeId;
 pub use clock::{clock_ms, rfc3339, started_ms};
+pub use gossip_faults::GossipFaults;
 pub use handle::{Handle, Input};
 pub(crate) use holding_back::Awaited;
 pub use large_edit::{EditTurn, EditTurns, FACTS_PER_TURN, LargeEdit, LastCheck, Wish};
@@ -114,8 +116,13 @@ impl Node {
                 // The tasks that it has woken may wait for this very thread.
                 tokio::task::yield_now().await;
             }
-            // Besides the engine, the stages (live votes on a filter) and the plans of links have timers.
-            let timers = [self.engine.next_timer(), self.stages.next_timer(), self.swarm.next_timer()];
+            // Besides the engine, the stages (live votes on a filter), the plans of links and a story's delays have timers.
+            let timers = [
+                self.engine.next_timer(),
+                self.stages.next_timer(),
+                self.swarm.next_timer(),
+                self.faulty_network.next_timer(),
+            ];
             let next_timer = timers.into_iter().flatten().min();
             let until_timer = next_timer.map(|at| Duration::from_millis(at.saturating_sub(self.now())));
             let input = tokio::select! {
@@ -127,6 +134,7 @@ impl Node {
                 () = tokio::time::sleep(until_timer.unwrap_or(LONGEST_SLEEP)) => Input::Closure(Box::new(|node| {
                     node.feed(Event::Tick);
                     node.tick_stages();
+                    node.deliver_due_gossip();
                 })),
             };
             turn_began = Instant::now();

@@ -19,6 +19,7 @@ use net::{Net, Responder};
 use store::{Blobs, Db, Home};
 use tokio::sync::{broadcast, mpsc, oneshot};
 
+use super::gossip_faults::FaultyNetwork;
 use super::holding_back::HoldingBack;
 use super::standstill::Standstill;
 use super::{Handle, Input};
@@ -143,6 +144,8 @@ pub struct Node {
     pub(crate) standstill: Standstill,
     /// Makes peers wait until this computer has asked who was shut out while it was away.
     pub(crate) holding_back: HoldingBack,
+    /// What a story of `calotype demo` does to the gossip that arrives.
+    pub(super) faulty_network: FaultyNetwork,
     pub(crate) shut_out_partners: crate::access::shut_out::exchange::Partners,
     /// Notified when members or links may have changed.
     pub(crate) access_changes: Arc<tokio::sync::Notify>,
@@ -307,6 +310,7 @@ impl Node {
             is_incarnation_on_disk: true,
             current_change: None,
             holding_back: HoldingBack::default(),
+            faulty_network: FaultyNetwork::default(),
             shut_out_partners: Default::default(),
             access_changes: Arc::default(),
             own_computers: Default::default(),

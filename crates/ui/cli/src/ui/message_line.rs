@@ -19,6 +19,11 @@ const OP_FATES: [(&str, &str); 5] = [
 const MESSAGE_FATES: [(&str, &str); 3] =
     [("lost", "lost"), ("gap", "after a gap"), ("differs", "heads differ")];
 
+/// Whether a message carries or asks for changes, or its line tells that others were skipped.
+pub(super) fn is_always_shown(message: &MessageLine) -> bool {
+    matches!(message.kind.as_str(), "edits" | "pull") || message.skipped > 0
+}
+
 /// `← alice  trip  edits gossip  alice:6 rating cat.jpg 5  562 B  new`
 pub fn text(message: &MessageLine) -> String {
     let arrow = if message.direction == MessageLine::IN { '←' } else { '→' };

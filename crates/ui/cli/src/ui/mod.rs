@@ -134,10 +134,13 @@ impl Ui {
         write_folded(&format!("{}  {text}\n", self.out.dim(&clean(&time))))
     }
 
-    /// Shows a message between peers on stdout, at once.
+    /// Shows a message between peers on stdout, at once. As text, most kinds need `-v`.
     pub fn print_message_line(&self, message: &messages::MessageLine) -> io::Result<()> {
         if self.json {
             return write_out(&json::to_line(message));
+        }
+        if !self.is_verbose && !message_line::is_always_shown(message) {
+            return Ok(());
         }
         let time = terminal::time::time_of_day(&message.at);
         write_out(&format!("{}  {}\n", self.out.dim(&clean(&time)), message_line::text(message)))

@@ -19,6 +19,8 @@ use cli::{bare, command_line};
 /// The name in the prompt of a line that no peer types.
 const NARRATOR: &str = "demo";
 const STRATEGIES: [&str; 3] = ["op", "delta", "state"];
+/// The longest `/delay`. After half a minute, anti-entropy would have brought the change anyway.
+const DELAY_MAX_MS: u64 = 30_000;
 /// How the lines begin with which a prompt ends a summary of news. They look like commands without a prompt.
 const SUMMARY_ENDINGS: [&str; 2] = ["/log shows each change", "/chat shows the whole chat"];
 
@@ -61,8 +63,13 @@ pub(crate) enum Action {
     Type(String),
     /// Without groups, this is `/heal`.
     Split(Vec<Vec<String>>),
-    /// The share of the gossip, in percent.
+    /// This and the next two have the share of the gossip, in percent.
     Lose(u8),
+    Repeat(u8),
+    Reorder(u8),
+    /// In milliseconds.
+    Delay(u64),
+    Seed(u64),
     /// The names of the peers.
     Burst(Vec<String>),
     Kill(String),
@@ -198,7 +205,14 @@ impl Step {
             ("/split", _, _) => Action::Split(read_groups(&arguments.join(" "))?),
             ("/heal", [], _) => Action::Split(Vec::new()),
             ("/heal", _, _) => return Err(usage("/heal takes no names", "demo > /heal")),
-            ("/lose", _, _) => Action::Lose(read_percent(&arguments.concat())?),
+            ("/lose", _, _) => Action::Lose(read_percent(&command, &arguments.concat())?),
+            ("/repeat", _, _) => Action::Repeat(read_percent(&command, &arguments.concat())?),
+            ("/reorder", _, _) => Action::Reorder(read_percent(&command, &arguments.concat())?),
+            ("/delay", _, _) => Action::Delay(read_delay_ms(&arguments.concat())?),
+            ("/seed", _, _) => {
+                let seed = arguments.join(" ").parse::<u64>();
+                Action::Seed(seed.map_err(|_| usage("/seed takes a whole number", "demo > /seed 7"))?)
+            }
             ("/burst", [], _) => {
                 return Err(usage("/burst takes the names of peers", "demo > /burst bob carol"));
             }
@@ -206,11 +220,12 @@ impl Step {
             ("/kill", _, _) => Action::Kill(read_target(line, &command, &arguments)?),
             ("/restart", _, _) => Action::Restart(read_target(line, &command, &arguments)?),
             ("/strategy", _, peer) => read_strategy(peer, &arguments)?,
+            (_, _, None) if command.strip_prefix('/').and_then(bare::command_named).is_some() => {
+                return Err(usage(&format!("only a peer can type {command}"), &format!("alice > {typed}")));
+            }
             (_, _, None) => {
-                let cause = format!(
-                    "only a peer can type {command}; the demo has /split, /lose, /heal, /kill, /restart, /strategy and /burst"
-                );
-                return Err(usage(&cause, &format!("alice > {typed}")));
+                let hint = "it has /split, /lose, /repeat, /reorder, /delay, /seed, /heal, /kill, /restart and /burst";
+                return Err(Failure::new(Code::Usage, format!("the demo has no command {command}"), hint));
             }
             (_, _, Some(peer)) => {
                 refuse_unplayable(&command, &arguments)?;
@@ -287,10 +302,24 @@ fn read_groups(text: &str) -> Result<Vec<Vec<String>>> {
 }
 
 /// Reads `30%`.
-fn read_percent(text: &str) -> Result<u8> {
+fn read_percent(command: &str, text: &str) -> Result<u8> {
     let percent =
         text.strip_suffix('%').and_then(|number| number.parse().ok()).filter(|percent| *percent <= 100);
-    percent.ok_or_else(|| usage("/lose takes a share from 0% to 100%", "demo > /lose 30%"))
+    percent.ok_or_else(|| {
+        usage(&format!("{command} takes a share from 0% to 100%"), &format!("demo > {command} 30%"))
+    })
+}
+
+/// Reads `2s` or `500ms`.
+fn read_delay_ms(text: &str) -> Result<u64> {
+    let (number, unit_ms) = match text.strip_suffix("ms") {
+        Some(number) => (Some(number), 1),
+        None => (text.strip_suffix('s'), 1_000),
+    };
+    let delay_ms = number.and_then(|number| number.parse::<u64>().ok()?.checked_mul(unit_ms));
+    delay_ms
+        .filter(|delay_ms| *delay_ms <= DELAY_MAX_MS)
+        .ok_or_else(|| usage("/delay takes a time from 0s to 30s, in whole s or ms", "demo > /delay 500ms"))
 }
 
 /// Whom `/kill` or `/restart` means: the name that follows it, or else the one at the prompt.
@@ -389,6 +418,11 @@ mod tests {
             ("demo > /split alice | Alice", "names alice twice"),
             ("demo > /lose 101%", "from 0% to 100%"),
             ("demo > /lose 0.3", "from 0% to 100%"),
+            ("demo > /reorder", "/reorder takes a share"),
+            ("demo > /delay 2", "from 0s to 30s"),
+            ("demo > /delay 31s", "from 0s to 30s"),
+            ("demo > /seed 1 2", "a whole number"),
+            ("demo > /jitter 2s", "the demo has no command /jitter"),
             ("demo > /burst", "names of peers"),
             ("bob > /net --follow", "until Ctrl-C"),
             ("bob > /strategy fast", "op, delta or state"),

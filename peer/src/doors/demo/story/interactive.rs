@@ -26,7 +26,9 @@ const FIRST_PEERS: [&str; 3] = ["alice", "bob", "carol"];
 const HELP: &str = "\
   bob > /list                 type as bob from now on; a new name starts a new peer
   /split alice bob | carol    let the peers reach only their own group, until /heal
-  /lose 30%                   drop that share of the gossip, until /heal
+  /lose 30%, /repeat 30%      drop or double that much gossip, until /heal
+  /reorder 30%, /delay 2s     let gossip be overtaken, or be late, until /heal
+  /seed 7                     choose which messages are hit
   /kill NAME, /restart NAME   crash a peer or the central, and start it again
   /strategy op|delta|state    set how this peer sends its changes
   /burst bob carol            show what rating all photos costs each of them

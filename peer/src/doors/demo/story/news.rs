@@ -33,14 +33,14 @@ enum Report {
 }
 
 pub(crate) struct NewsCollector {
-    /// Whether all messages between the peers count as news. Otherwise only those do that arrive between `/lose` and `/heal`.
+    /// Whether all messages between the peers count as news. Otherwise only those do that arrive while the gossip has faults.
     pub shows_messages: bool,
     /// For each peer, the id of its process and the tasks that listen to it.
     listeners: BTreeMap<String, (u32, [AbortOnDropHandle<()>; 2])>,
     sender: UnboundedSender<(String, Report)>,
     receiver: UnboundedReceiver<(String, Report)>,
-    /// Whether gossip was being lost when this step began.
-    is_losing: bool,
+    /// Whether the gossip had faults when this step began.
+    has_faults: bool,
     /// The messages of this step that are shown.
     messages: Vec<NewsLine>,
     /// What has come in this step, each with the name of its peer.
@@ -55,7 +55,7 @@ impl NewsCollector {
             listeners: BTreeMap::new(),
             sender,
             receiver,
-            is_losing: false,
+            has_faults: false,
             messages: Vec::new(),
             notices: Vec::new(),
         }
@@ -65,7 +65,7 @@ impl NewsCollector {
     pub(crate) async fn begin_step(&mut self, cast: &Cast) -> Result<()> {
         self.notices.clear();
         self.messages.clear();
-        self.is_losing = cast.is_losing();
+        self.has_faults = cast.faults().is_some();
 
         for peer in cast.peers().iter().filter(|peer| peer.process.is_running()) {
             let pid = peer.process.pid();
@@ -102,7 +102,7 @@ impl NewsCollector {
             match report {
                 Report::Notice(notice) if !is_left_out(&notice) => self.notices.push((name, notice)),
                 Report::Message(message)
-                    if self.shows_messages || (self.is_losing && message.direction == MessageLine::IN) =>
+                    if self.shows_messages || (self.has_faults && message.direction == MessageLine::IN) =>
                 {
                     self.messages.push(NewsLine { peer: name, text: message_line::text(&message) });
                 }

@@ -2,6 +2,8 @@
 
 use std::time::{Duration, Instant};
 
+use node::run::GossipFaults;
+
 use super::files::StoryFiles;
 use super::format::{Action, Step, at_line};
 use super::judging::{Expectation, Mismatch, NewsLine, Observed};
@@ -66,13 +68,30 @@ impl<'a> Player<'a> {
     pub(crate) async fn perform(&mut self, step: &Step) -> Result<Outcome> {
         self.news.begin_step(self.cast).await?;
 
+        let faults = self.cast.faults().unwrap_or_default();
         let text = match &step.action {
             Action::Type(name) => return self.type_line(name, step).await,
             Action::Nothing => String::new(),
             Action::Split(groups) => self.split(groups).await?,
             Action::Lose(percent) => {
-                self.cast.lose(Some(*percent)).await?;
+                self.cast.disturb(Some(GossipFaults { lost_percent: *percent, ..faults })).await?;
                 format!("each peer loses {percent}% of the gossip that it gets\n")
+            }
+            Action::Repeat(percent) => {
+                self.cast.disturb(Some(GossipFaults { repeated_percent: *percent, ..faults })).await?;
+                format!("{percent}% of the gossip arrives twice\n")
+            }
+            Action::Reorder(percent) => {
+                self.cast.disturb(Some(GossipFaults { reordered_percent: *percent, ..faults })).await?;
+                format!("{percent}% of the gossip waits until its sender's next message has overtaken it\n")
+            }
+            Action::Delay(delay_ms) => {
+                self.cast.disturb(Some(GossipFaults { delay_ms: *delay_ms, ..faults })).await?;
+                format!("all gossip arrives {delay_ms} ms late, and the story does not wait for it\n")
+            }
+            Action::Seed(seed) => {
+                self.cast.set_seed(*seed).await?;
+                format!("the seed {seed} decides which gossip is lost, repeated or reordered\n")
             }
             Action::Burst(names) => super::bursts::play(self.cast, names).await?,
             Action::Kill(name) => {
@@ -117,7 +136,8 @@ impl<'a> Player<'a> {
             other_look = Some(peer.type_at_terminal(&step.typed, &self.files.typing_dir).await?);
         }
 
-        let deadline = Instant::now() + NEWS_WAIT;
+        let delay = Duration::from_millis(self.cast.faults().map_or(0, |faults| faults.delay_ms));
+        let deadline = Instant::now() + delay + NEWS_WAIT;
         loop {
             let news = self.news.read(self.cast, told_peer).await?;
 
@@ -171,9 +191,9 @@ impl<'a> Player<'a> {
 
     async fn split(&mut self, groups: &[Vec<String>]) -> Result<String> {
         self.cast.split(groups).await?;
-        if groups.is_empty() && self.cast.is_losing() {
-            self.cast.lose(None).await?;
-            return Ok("all peers reach each other, and lose no messages\n".to_owned());
+        if groups.is_empty() && self.cast.faults().is_some() {
+            self.cast.disturb(None).await?;
+            return Ok("all peers reach each other, and their gossip is no longer disturbed\n".to_owned());
         }
         if groups.is_empty() {
             return Ok("the peers are no longer split\n".to_owned());

@@ -23,8 +23,8 @@ use commands_core::prelude::*;
 ///
 /// To measure the traffic of one change, run /net --reset, make the change, and run /net again.
 ///
-/// With --follow, each of these messages gets a line: whether it came or went, the peer, the album, its kind, the dots of its
-/// changes, its size, and what became of it.
+/// With --follow, each edit and pull gets a line, and with -v each message: whether it came or went, the peer, the album, its
+/// kind, the dots of its changes, its size, and what became of it.
 #[derive(Debug, Clone, PartialEq, Args, Serialize, Deserialize)]
 #[command(after_help = "Example:
   calotype net --json
@@ -34,7 +34,7 @@ pub struct Net {
     /// Reset the counters to zero
     #[arg(long)]
     pub reset: bool,
-    /// Print a line for each message, until stopped
+    /// Print a line for each edit and pull, until stopped
     #[arg(long, conflicts_with = "reset")]
     pub follow: bool,
 }

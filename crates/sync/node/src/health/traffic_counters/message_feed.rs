@@ -1,10 +1,12 @@
 //! Hands each message between this node and its peers to those who watch (`net --follow`). The node never waits for them: a
 //! watcher who falls too far behind skips messages, and is told how many.
 
+use std::collections::BTreeMap;
 use std::sync::Arc;
 
 use crdt::fact::Fact;
-use crdt::id::BlobHash;
+use crdt::id::{ActorId, BlobHash, UserId};
+use crdt::op::Op;
 use crdt::{Album, FactId};
 use engine::Message;
 use messages::{MessageLine, SentOp};
@@ -18,26 +20,51 @@ use crate::run::{Handle, Snapshot, clock_ms, rfc3339};
 const MESSAGES_KEPT: usize = 4096;
 /// How many messages are put into words in one turn of the node's loop.
 const MESSAGES_PER_TURN: usize = 64;
+/// How many new writers are remembered.
+const NEW_WRITERS_MAX: usize = 256;
 
 /// A message with its time, in milliseconds since 1970.
 type TimedMessage = (u64, Message);
 
 /// Clones share their watchers. The channel exists only while there are any.
 #[derive(Clone, Default)]
-pub(crate) struct MessageFeed(Arc<Mutex<Option<broadcast::Sender<TimedMessage>>>>);
+pub(crate) struct MessageFeed {
+    channel: Arc<Mutex<Option<broadcast::Sender<TimedMessage>>>>,
+    /// The users of the writers whose first op has come by gossip. An album knows them only once it has taken that op.
+    new_writers: Arc<Mutex<BTreeMap<ActorId, UserId>>>,
+}
 
 impl MessageFeed {
     pub(crate) fn is_watched(&self) -> bool {
-        self.0.lock().is_some()
+        self.channel.lock().is_some()
+    }
+
+    /// Notes who writes for the first time in this gossip, so that the op has a name even if it is lost or has to wait.
+    pub(crate) fn note_new_writers(&self, payload: &[u8]) {
+        if !self.is_watched() {
+            return;
+        }
+        let Ok(gossip) = engine::wire::decode_message(payload) else { return };
+
+        let mut new_writers = self.new_writers.lock();
+        for op in gossip.ops.iter().filter_map(|text| Op::decode(text.get()).ok()) {
+            let Some(intro) = &op.header.intro else { continue };
+            if new_writers.len() >= NEW_WRITERS_MAX {
+                new_writers.pop_first();
+            }
+            new_writers.insert(intro.actor(), intro.user());
+        }
     }
 
     pub(crate) fn send(&self, message: Message) {
         // Sending fails if the last watcher has gone.
-        self.0.lock().take_if(|sender| sender.send((clock_ms(), message)).is_err());
+        self.channel.lock().take_if(|sender| sender.send((clock_ms(), message)).is_err());
     }
 
     pub(crate) fn watch(&self) -> MessageWatcher {
-        MessageWatcher(self.0.lock().get_or_insert_with(|| broadcast::Sender::new(MESSAGES_KEPT)).subscribe())
+        MessageWatcher(
+            self.channel.lock().get_or_insert_with(|| broadcast::Sender::new(MESSAGES_KEPT)).subscribe(),
+        )
     }
 }
 
@@ -67,9 +94,13 @@ fn describe(node: &Snapshot, (time_ms, message): TimedMessage, skipped: u64) -> 
     let album = message.album.and_then(|id| node.engine.album(&id)).filter(|album| album.has_genesis());
     let user = node.known_devices.get(&message.peer).map(|known| known.certificate.user());
 
+    let user_of = |actor: &ActorId| {
+        let in_album = album.and_then(|album| album.user_of_actor(actor));
+        in_album.or_else(|| node.handle.blob_traffic.feed.new_writers.lock().get(actor).copied())
+    };
     let describe_op = |(first_fact, last_seq): &(FactId, u64)| SentOp {
         id: first_fact.header.hex(),
-        user: album.and_then(|album| album.user_of_actor(&first_fact.actor)).map(|user| node.name_of(&user)),
+        user: user_of(&first_fact.actor).map(|user| node.name_of(&user)),
         dot: (first_fact.actor.to_string(), first_fact.seq),
         last_seq: *last_seq,
         says: album.and_then(|album| what_op_says(album, first_fact)),
