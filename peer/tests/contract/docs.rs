@@ -16,8 +16,10 @@ const USER_FOLDERS: [&str; 6] =
 const LAB_PAGES: [&str; 2] = ["docs/lab/job-service.md", "docs/lab/sound.md"];
 
 /// Only `calotype demo` knows these. `doors/story_files.rs` plays the examples that have them.
-const STORY_COMMANDS: [&str; 8] =
-    ["split", "lose", "heal", "kill", "restart", "strategy", "burst", "saveStory"];
+const STORY_COMMANDS: [&str; 12] = [
+    "split", "lose", "repeat", "reorder", "delay", "seed", "heal", "kill", "restart", "strategy", "burst",
+    "saveStory",
+];
 
 /// `scripts/book/commands_page.py` writes this page from the help, and the gate checks it against the program.
 const GENERATED_PAGE: &str = "docs/reference/commands.md";
