@@ -26,7 +26,7 @@ pub(super) const YEARS: RangeInclusive<u32> = 1800..=2099;
 /// A part that is `None` may be any.
 #[derive(Debug, Clone, Copy, PartialEq)]
 pub(super) struct Date {
-    year: Option<u32>,
+    pub(super) year: Option<u32>,
     month: Option<u32>,
     day: Option<u32>,
 }
@@ -89,6 +89,26 @@ impl Date {
         let first = calendar::day(year, self.month.unwrap_or(1), self.day.unwrap_or(1));
         let last = calendar::last_of_month(year, self.month.unwrap_or(12));
         Some(first..=if self.day.is_some() { first } else { last })
+    }
+
+    /// Reads the `10` of `10 to 12 June`, as a day of this date's month.
+    pub(super) fn other_day(self, words: &[&str]) -> Option<Self> {
+        let ([day] | [day, "st" | "nd" | "rd" | "th" | "er"]) = *words else { return None };
+        self.day.and(Self::new(self.year, self.month, Some(day.parse().ok()?)))
+    }
+
+    pub(super) fn in_year(self, year: u32) -> Self {
+        Self { year: Some(year), ..self }
+    }
+
+    /// Its first and last day in any year, as `MMDD`.
+    pub(super) fn within_year(self) -> (u32, u32) {
+        const LEAP_YEAR: u32 = 2000;
+
+        let last_of_month = calendar::last_of_month(LEAP_YEAR, self.month.unwrap_or(12)) % 100;
+        let first = calendar::day(0, self.month.unwrap_or(1), self.day.unwrap_or(1));
+        let last = calendar::day(0, self.month.unwrap_or(12), self.day.unwrap_or(last_of_month));
+        (first, last)
     }
 
     /// `in July 2024`, `on 14 July`.

@@ -16,8 +16,11 @@ pub(crate) const CHARACTERS_MAX: usize = 2000;
 /// Words that people put between those that they mean: "photos of Rome in 2019".
 const FILLERS: &str = "a|an|and|at|by|from|in|of|on|the|to|with|photo|photos|picture|pictures|\
     am|im|aus|der|die|das|mit|und|vom|von|foto|fotos|bilder|con|de|del|el|en|la|y|au|avec|du|et|le|les|com|da|do|em|na|no";
-/// Most typed words that mean a time together: `antes del 14 de julio de 2024`.
-const MEANING_WORDS_MAX: usize = 7;
+/// What people type before a search. Elsewhere these words mean themselves: "dog show".
+const OPENINGS: &str =
+    "show me|show me all|find me|find all|search for|zeig mir|zeige mir|muestrame|montre moi|mostre me";
+/// Most typed words that mean a time together: `entre 10 de junio de 2024 y 11 de junio de 2024`.
+const MEANING_WORDS_MAX: usize = 12;
 /// Before a word these leave it out. Keyboards of phones and of other scripts make other dashes of a hyphen.
 const DASHES: [char; 7] = ['-', '−', '–', '—', '‐', '－', '!'];
 const QUOTES: [char; 6] = ['"', '“', '”', '„', '«', '»'];
@@ -117,6 +120,16 @@ fn words_of(text: &str) -> Vec<Word> {
     words
 }
 
+/// How many of the first words are one of the [`OPENINGS`]. Some other word has to follow them.
+fn opening_length(words: &[Word]) -> usize {
+    let is_opening = |length: &usize| {
+        let folded: String = words[..*length].iter().map(|word| word.folded.as_str()).collect();
+        is_among(folded.trim_start(), OPENINGS)
+    };
+    let undashed = words.iter().take_while(|word| !word.is_dashed).count();
+    (1..words.len()).take(undashed.min(WORDS_MAX)).filter(is_opening).max().unwrap_or(0)
+}
+
 impl Query {
     /// Reads what a person typed.
     pub fn parse(text: &str) -> Result<Self, QueryError> {
@@ -125,6 +138,8 @@ impl Query {
         }
         let has_lone_dash = text.split_whitespace().any(|word| matches!(word, "-" | "−" | "－"));
         let mut words = words_of(text);
+        let opening = opening_length(&words);
+        words.drain(..opening);
         if words.iter().all(|word| word.is_filler) {
             words.iter_mut().for_each(|word| word.is_filler = false);
         }

@@ -65,6 +65,9 @@ pub struct Explanation {
     /// The words that no picture has, whatever the other words are.
     #[serde(skip_serializing_if = "Vec::is_empty")]
     pub unmatched: Vec<String>,
+    /// The words at which the last pictures dropped out, read from left to right.
+    #[serde(skip)]
+    pub emptied_by: Option<String>,
 }
 
 impl Explanation {
@@ -75,6 +78,12 @@ impl Explanation {
     fn note_if_unmatched(&mut self, words: &str, scores: &[Score]) {
         if scores.iter().all(|score| score.points == 0) {
             self.unmatched.push(words.to_owned());
+        }
+    }
+
+    fn note_if_emptied(&mut self, words: String, totals: &[Score]) {
+        if !totals.is_empty() && totals.iter().all(|total| total.points == 0) {
+            self.emptied_by.get_or_insert(words);
         }
     }
 }
@@ -186,7 +195,7 @@ impl Catalog {
         let mut totals = everything();
         let mut circumstances = None;
         let mut left_out = Vec::new();
-        let mut unwanted = Vec::new();
+        let mut unwanted: Vec<String> = Vec::new();
         let mut unwanted_subjects = Vec::new();
         let mut explanation = Explanation::default();
         if query.has_lone_dash {
@@ -199,6 +208,8 @@ impl Catalog {
                 Clause::Wanted(alternatives) => {
                     let scores = self.scores_of_any(query, alternatives, has, &mut explanation);
                     require(&mut totals, &scores);
+                    let words = alternatives[0].words.start..alternatives[alternatives.len() - 1].words.end;
+                    explanation.note_if_emptied(query.typed(words), &totals);
                     if alternatives.iter().all(|term| term.is_circumstance(query)) {
                         require(circumstances.get_or_insert_with(everything), &scores);
                     }
@@ -219,6 +230,7 @@ impl Catalog {
         }
         if !unwanted.is_empty() {
             self.leave_out(query, &mut totals, &mut left_out);
+            explanation.note_if_emptied(format!("-{}", unwanted.join(" -")), &totals);
         }
 
         Answer {

@@ -1,7 +1,8 @@
 //! Stretches of time that are counted, or open at one end: `1980s`, `2 years ago`, `last 3 months`, `before 2000`, `since May 2019`.
+//! Also those with two named ends, as in `10 June to 11 June`, and `on this day`.
 
 use super::calendar::{self, Days, day, days_before, last_of_month};
-use super::dates::{Date, YEARS};
+use super::dates::{Date, MONTHS, YEARS};
 use super::periods::{LAST, Period};
 use super::vocabulary::{is_among, look_up};
 
@@ -19,6 +20,11 @@ const SIDES_BEHIND: [(&str, Side); 2] = [
 ];
 /// Words that may stand between those and the time, as in `before the 1980s` and `antes de 2000`.
 const LITTLE_WORDS: &str = "the|dem|den|de|del|los|en|a|au|le|les|do|dos";
+/// The words between the two ends of a range. The `from` before it is a filler.
+const TO: &str = "to|until|till|through|bis|a|al|hasta|au|ate";
+const BETWEEN: &str = "between|zwischen|entre";
+const AND: &str = "and|und|y|et|e";
+const ON_THIS_DAY: &str = "on this day|an diesem tag|un dia como hoy|ce jour la|neste dia";
 const UNITS: [(&str, Unit); 4] = [
     ("day|days|tag|tage|tagen|dia|dias|jour|jours", Unit::Day),
     ("week|weeks|woche|wochen|semana|semanas|semaine|semaines", Unit::Week),
@@ -67,29 +73,114 @@ enum Unit {
 }
 
 /// Days that follow each other. A photo without a date is in no span.
-pub(super) struct Span(Days);
+pub(super) enum Span {
+    Once(Days),
+    /// Its first and last day, as `MMDD`. It goes over New Year if the first is the larger number.
+    EveryYear(u32, u32),
+    /// The same day in the years before this one.
+    Anniversaries(u32),
+}
 
 impl Span {
     /// Reads folded words, which were typed as `typed_count` words. Without `today` nothing is counted back.
     pub(super) fn read(folded: &str, typed_count: usize, today: Option<u32>) -> Option<Self> {
+        if is_among(folded.trim_start(), ON_THIS_DAY) {
+            return today.map(Self::Anniversaries);
+        }
+
         let words: Vec<&str> = folded.split_whitespace().collect();
-        closed(&words, today).or_else(|| open(&words, typed_count, today)).map(Self)
+        let days = closed(&words, today).or_else(|| open(&words, typed_count, today));
+        days.map(Self::Once).or_else(|| range(&words, typed_count, today))
     }
 
     pub(super) fn has(&self, day: u32) -> bool {
-        self.0.contains(&day)
+        let of_year = day % 10_000;
+        match *self {
+            Self::Once(ref days) => days.contains(&day),
+            Self::EveryYear(first, last) if first <= last => (first..=last).contains(&of_year),
+            Self::EveryYear(first, last) => day > 0 && (of_year >= first || of_year <= last),
+            Self::Anniversaries(today) => of_year == today % 10_000 && day < today,
+        }
     }
 
     pub(super) fn text(&self) -> String {
-        let first = calendar::text(*self.0.start());
-        let last = calendar::text(*self.0.end());
-        match (*self.0.start(), *self.0.end()) {
+        let without_year = |day: u32| {
+            let (_, month, of_month) = calendar::parts(day);
+            format!("{of_month} {}", MONTHS[month as usize - 1].0)
+        };
+        let days = match self {
+            Self::Once(days) => days,
+            Self::EveryYear(first, last) => {
+                return format!("{} to {} of any year", without_year(*first), without_year(*last));
+            }
+            Self::Anniversaries(today) => return format!("on {} of earlier years", without_year(*today)),
+        };
+
+        let first = calendar::text(*days.start());
+        let last = calendar::text(*days.end());
+        match (*days.start(), *days.end()) {
             (FIRST_DAY, _) => format!("{last} or earlier"),
             (_, LAST_DAY) => format!("{first} or later"),
             _ if first == last => first,
             _ => format!("{first} to {last}"),
         }
     }
+}
+
+/// `10 June to 11 June`, `between 1995 and last year`.
+fn range(words: &[&str], typed_count: usize, today: Option<u32>) -> Option<Span> {
+    let (ends, joiners) = match words.split_first()? {
+        (first, rest) if is_among(first, BETWEEN) => (rest, AND),
+        _ => (words, TO),
+    };
+    let middle = ends.iter().position(|word| is_among(word, joiners))?;
+    let (first, last) = (&ends[..middle], &ends[middle + 1..]);
+
+    // Several numbers are a date only if they were typed as one word: "2019 to 2020 3 stars" does not end in March.
+    let further_numbers = |end: &[&str]| {
+        let has_only_numbers = end.iter().all(|word| word.starts_with(char::is_numeric));
+        if has_only_numbers { end.len().saturating_sub(1) } else { 0 }
+    };
+    if typed_count + further_numbers(first) + further_numbers(last) > words.len() {
+        return None;
+    }
+
+    let folded = |end: &[&str]| format!(" {}", end.join(" "));
+    let date = |end: &[&str]| Date::read(&folded(end), true);
+    let is_in_order = |(one, other): &(Date, Date)| one.within_year() <= other.within_year();
+    let dates = match (date(first), date(last)) {
+        (None, Some(date)) => date.other_day(first).zip(Some(date)).filter(is_in_order),
+        (Some(date), None) => Some(date).zip(date.other_day(last)).filter(is_in_order),
+        (one, other) => one.zip(other),
+    };
+    if let Some((first, last)) = dates {
+        return range_of_dates(first, last);
+    }
+
+    // What comes every year has no outer days without a today, so "spring to summer 2019" is no range.
+    let days = |end: &[&str]| {
+        let of_period = || Period::read(&folded(end), today)?.outer_days(None);
+        closed(end, today).or_else(|| date(end)?.days()).or_else(of_period)
+    };
+    Some(covering(&days(first)?, &days(last)?))
+}
+
+/// An end without a year lies as near to the other end as it can: `28 December to 3 January 2025` begins in 2024.
+fn range_of_dates(first: Date, last: Date) -> Option<Span> {
+    let (start, end) = (first.within_year().0, last.within_year().1);
+    let new_years = u32::from(end < start);
+
+    let (first, last) = match (first.year, last.year) {
+        (None, None) => return Some(Span::EveryYear(start, end)),
+        (None, Some(year)) => (first.in_year(year - new_years), last),
+        (Some(year), None) => (first, last.in_year(year + new_years)),
+        (Some(_), Some(_)) => (first, last),
+    };
+    Some(covering(&first.days()?, &last.days()?))
+}
+
+fn covering(one: &Days, other: &Days) -> Span {
+    Span::Once(*one.start().min(other.start())..=*one.end().max(other.end()))
 }
 
 /// A span with two ends.
@@ -101,11 +192,6 @@ fn closed(words: &[&str], today: Option<u32>) -> Option<Days> {
         [last, count, unit] if is_among(last, LAST) || is_among(last, "past|ultimos|ultimas") => {
             let today = today?;
             Some(*counted_back(count, unit, today)?.start()..=today)
-        }
-        ["between" | "zwischen" | "entre", first, "and" | "und" | "y" | "et" | "e", last] => {
-            let first = Date::year(first)?.days()?;
-            let last = Date::year(last)?.days()?;
-            Some(*first.start().min(last.start())..=*first.end().max(last.end()))
         }
         [number, "s" | "er" | "ern"]
         | [number, "er", "jahre" | "jahren"]

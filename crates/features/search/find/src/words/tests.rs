@@ -187,7 +187,7 @@ fn seasons_feasts_kinds_and_stars_are_understood() {
 
 #[test]
 fn a_search_says_how_it_read_the_words_and_which_matched_nothing() {
-    let Explanation { read, unmatched } =
+    let Explanation { read, unmatched, .. } =
         search_among(&YEARS, "dogs in sidney, unicorn summer Juli 1999").explanation;
     let read: Vec<_> = read.iter().map(|it| format!("{}: {}", it.words, it.meaning)).collect();
     let summer = "summer: taken June to August (south of the equator December to February)";
@@ -283,6 +283,46 @@ fn spans_of_time_are_understood() {
         ("before 2020 3 stars", "36"),
         ("1985s;13月;before;1000 years ago;999 years ago;before 1800;after 2099;去年后院", ""),
     ]);
+}
+
+#[test]
+fn ranges_of_days_and_this_day_are_understood() {
+    assert_holidays(&[
+        (
+            "from 1 March 2019 to 14 July 2019;between 1 March 2019 and 14 July 2019;1 March to 14 July 2019;\
+            1 March 2019 until 14 July;2019-03-01 to 2019-07-14;vom 1.3.2019 bis 14.7.2019;spring 2019 to summer 2019;\
+            del 1 de marzo de 2019 al 14 de julio de 2019;since 1 March 2019 until 14 July 2019",
+            "36",
+        ),
+        ("from 10 July to 14 July;14th to 20th July;July 10 to 14;June to August", "34"),
+        ("31 December to 5 January", "125"),
+        ("31 December to 5 January 2000;31 December 1999 to 5 January", "12"),
+        ("2019 to 2020 4 stars", "456"),
+        ("between 2020 and last year", "45"),
+        ("on this day;an diesem Tag", "6"),
+        ("15 July to 20 July;28 to 14 July", ""),
+    ]);
+
+    let today = search_among(&[(20210301, ""), (20200301, "")], "on this day");
+    assert_eq!(numbers(&today.hits), [1]);
+    assert_eq!(today.explanation.read[0].meaning, "taken on 1 March of earlier years");
+}
+
+#[test]
+fn show_me_means_nothing_only_at_the_beginning() {
+    assert_holidays(&[
+        ("show me a dog at the beach;Show me all dogs", "12"),
+        ("dog show;show me;dog show me", ""),
+    ]);
+}
+
+#[test]
+fn a_search_without_hits_knows_the_word_that_emptied_it() {
+    let emptied_by = |text: &str| search_among(&HOLIDAY, text).explanation.emptied_by;
+
+    assert_eq!(emptied_by("beach dog July 2019 car").as_deref(), Some("July 2019"));
+    assert_eq!(emptied_by("dog -beach").as_deref(), Some("-beach"));
+    assert_eq!(emptied_by("beach dog"), None);
 }
 
 #[test]
