@@ -206,6 +206,10 @@ impl LineReader<'_> {
         if self.source.is_person() || !adds_image || words.iter().any(|word| word.starts_with('-')) {
             return Ok(None);
         }
+        // The command itself decides what becomes of a file that has the entry's name.
+        if words.get(1).is_some_and(|name| self.invocation.cwd.join(name).is_file()) {
+            return Ok(None);
+        }
         let entry = AddClassic::of_words(&words[1..])?;
         Ok(entry.map(|entry| entry.in_album(self.invocation.flags.album.clone())))
     }

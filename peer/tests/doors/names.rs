@@ -123,6 +123,24 @@ fn an_entry_without_a_file_takes_any_word_for_its_hash_and_names_a_wrong_size() 
 }
 
 #[test]
+fn an_entry_without_a_file_never_takes_the_name_of_a_file_that_is_here() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    world.image("cat.bmp", 1);
+    world.image("dog.bmp", 2);
+    let hash = blake3::hash(&std::fs::read(world.path("dog.bmp")).unwrap()).to_hex();
+
+    let run = alice.run(&[], &format!("/addImage dog.bmp {} 7\n", "ab".repeat(32)));
+    assert!(run.code != 0 && run.err.contains("dog.bmp adds the file"), "{run:?}");
+
+    let run = alice.run(&[], &format!("/addImage cat.bmp abc123 2048\n/addImage dog.bmp {hash} 7\n"));
+    assert!(run.code == 0 && !run.out.contains("without a file"), "{run:?}");
+    assert_eq!(alice.json(&["add-image", "cat.bmp", "dog.bmp"])["already"].as_array().unwrap().len(), 2);
+    assert_eq!(alice.names().len(), 2);
+}
+
+#[test]
 fn why_and_get_or_set_write_dots_alike_and_name_the_images() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);

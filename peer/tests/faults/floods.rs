@@ -149,7 +149,10 @@ fn false_bytes_are_refused_and_come_from_another() {
     world.image("harbour.jpg", 1);
     let bytes = std::fs::read(world.path("harbour.jpg")).unwrap();
     let (hash, size) = (blake3::hash(&bytes).to_hex().to_string(), bytes.len());
+    // Beside its file, the line would add that.
+    std::fs::remove_file(world.path("harbour.jpg")).unwrap();
     world.home("alice").ok(&["add-image", "harbour.jpg", &hash, &size.to_string()]);
+    std::fs::write(world.path("harbour.jpg"), &bytes).unwrap();
     bob.serve_wrong(size, || alice.status().refused.contains_key("blob_wrong"));
     let status = alice.status();
     assert_eq!(status.refused_from[0].user, "bob");
@@ -169,8 +172,8 @@ fn a_false_size_keeps_no_image_back() {
     let peers = world.trip(&["alice", "bob"]);
     for (name, side, size) in [("short.bmp", 40, "10000000"), ("long.bmp", 400, "1")] {
         let bytes = crate::world::bitmap(side, side);
-        std::fs::write(world.path(name), &bytes).unwrap();
         world.home("alice").ok(&["add-image", name, &blake3::hash(&bytes).to_hex(), size]);
+        std::fs::write(world.path(name), &bytes).unwrap();
     }
     world.sync(&["alice", "bob"]);
     world.home("bob").ok(&["add-image", "short.bmp", "long.bmp"]);

@@ -65,9 +65,7 @@ pub(super) fn with_any_word(
     let hash = hash.as_ref().to_string_lossy();
     let size = size.as_ref().to_string_lossy();
 
-    let exists = |word: &str| paths::make_absolute(word.as_ref(), context).exists();
-    let is_second_path = hash.contains(['.', '/', '\\']) && exists(&name);
-    if is_second_path || hash.contains(['*', '?']) || exists(&hash) || exists(&size) {
+    if are_paths(&name, &hash, &size, context) {
         return Ok(None);
     }
 
@@ -83,6 +81,42 @@ pub(super) fn with_any_word(
 
     let derived = BlobHash(blake3::derive_key("calotype 1 word for a hash", hash.as_bytes())).hex();
     AddClassic::of_words(&[&*name, &derived, &size])
+}
+
+/// Whether three words name several files, and not one entry.
+fn are_paths(name: &str, hash: &str, size: &str, context: &Context<'_>) -> bool {
+    let exists = |word: &str| paths::make_absolute(word.as_ref(), context).exists();
+    let is_second_path = hash.contains(['.', '/', '\\']) && exists(name);
+    is_second_path || hash.contains(['*', '?']) || exists(hash) || exists(size)
+}
+
+/// Whether the words are `NAME HASH SIZE` with the name of a file that is here. Then that file is meant, whose name an empty entry
+/// would take away.
+/// Errors: `ambiguous` for a real hash that is not the file's, since nobody may get a file that was not meant.
+pub(super) fn is_about_file(words: &[impl AsRef<OsStr>], context: &Context<'_>) -> Result<bool> {
+    let [name, hash, size] = words else { return Ok(false) };
+    let name = name.as_ref().to_string_lossy();
+    let hash = hash.as_ref().to_string_lossy();
+    let size = size.as_ref().to_string_lossy();
+
+    let path = paths::make_absolute(std::path::Path::new(&*name), context);
+    if size.parse::<u64>().is_err() || !path.is_file() || are_paths(&name, &hash, &size, context) {
+        return Ok(false);
+    }
+    let Some(entry) = parse_classic(words) else { return Ok(true) };
+
+    // The import says why a file cannot be read.
+    let mut hasher = blake3::Hasher::new();
+    let is_read = std::fs::File::open(&path).is_ok_and(|file| hasher.update_reader(file).is_ok());
+    if is_read && BlobHash(*hasher.finalize().as_bytes()) != entry.hash.0 {
+        let message = format!("the file {name:?} has another BLAKE3 hash, so nothing was added");
+        let hint = format!(
+            "\0/addImage {} adds the file; an entry without it needs another name",
+            as_argument(&name)
+        );
+        return Err(Failure::new(Code::Ambiguous, message, hint));
+    }
+    Ok(true)
 }
 
 /// If this computer has the file of such an entry, the members get it from here.

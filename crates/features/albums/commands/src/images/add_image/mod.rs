@@ -67,7 +67,7 @@ use commands_core::rights::will_contribute;
 /// --dry-run checks the files and lists those that would be added, but adds nothing. --exclude leaves out the files and
 /// folders whose names match a pattern, also in ZIP files. A pattern with a slash matches the end of a path.
 ///
-/// With exactly three arguments, NAME HASH SIZE, the command adds an entry without a file. HASH is the file's BLAKE3 hash
+/// With exactly three arguments, NAME HASH SIZE, the command adds an entry without a file, unless NAME is a file here. HASH is the file's BLAKE3 hash
 /// in 64 hex digits, and SIZE is its size in bytes. Another member can supply the file later. For experiments, you can use
 /// any word as the hash.
 #[derive(Debug, Args)]
@@ -114,7 +114,7 @@ pub struct Arguments {
 impl Typed for Arguments {
     arguments_are!([Many(Path)]);
 
-    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
         if let Some(photo) = self.version_of {
             paths::refuse_split_path(&self.paths, context)?;
             let paths = paths::resolve_paths(&self.paths, context)?;
@@ -127,19 +127,21 @@ impl Typed for Arguments {
             return Ok(DoorTask::Ask(add.into()));
         }
 
-        // An entry without a file has nothing to look at, so with --dry-run all words are paths.
-        if !self.dry_run
-            && let Some(classic) = AddClassic::of_words(&self.paths)?
-        {
-            return Ok(DoorTask::Ask(classic.in_album(context.album()).into()));
-        }
-
         // `Summer trip 2024` has the form NAME WORD SIZE too, but a folder of that name goes first.
         paths::refuse_split_path(&self.paths, context)?;
-        if !self.dry_run
-            && let Some(classic) = classic::with_any_word(&self.paths, context)?
-        {
-            return Ok(DoorTask::Ask(classic.in_album(context.album()).into()));
+        if classic::is_about_file(&self.paths, context)? {
+            self.paths.truncate(1);
+        }
+
+        // An entry without a file has nothing to look at, so with --dry-run all words are paths.
+        if !self.dry_run {
+            let classic = match AddClassic::of_words(&self.paths)? {
+                None => classic::with_any_word(&self.paths, context)?,
+                classic => classic,
+            };
+            if let Some(classic) = classic {
+                return Ok(DoorTask::Ask(classic.in_album(context.album()).into()));
+            }
         }
 
         paths::refuse_stray_word(&self.paths, context)?;
