@@ -205,11 +205,7 @@ fn a_guess_is_answered_only_if_it_reads() {
     world.home("alice").ok(&["add-image", "a.bmp"]);
 
     let mut alice = sit(&world, "alice");
-    for (guess, command, answer) in [
-        ("/whoami", "/status", "album"),
-        ("/who", "/members", "owner"),
-        ("/ls *.bmp", "/getImages --name", "a.bmp"),
-    ] {
+    for (guess, command, answer) in [("/whoami", "/status", "album"), ("/who", "/members", "owner")] {
         alice.blank();
         alice.does(guess, &format!("taken as {command}"));
         assert!(alice.screen.has(answer) && !alice.screen.has("error"), "{guess}");

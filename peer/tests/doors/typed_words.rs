@@ -26,6 +26,10 @@ const LINES: &[(&str, &str)] = &[
     ("compare {} a.bmp", IMAGE),
     ("duplicates {}", IMAGE),
     ("holders {}", IMAGE),
+    ("get-images {}", IMAGE),
+    ("get-metadata {}", IMAGE),
+    ("timeline {}", IMAGE),
+    ("guest-link {} --add", IMAGE),
     ("pin {}", IMAGE),
     ("unpin {}", IMAGE),
     ("set-cover {}", IMAGE),
@@ -242,12 +246,9 @@ fn first_guesses_work_or_name_a_line_that_does() {
     let (alice, peers) = set_up(&world);
 
     for (line, offer) in [
-        ("ls *.bmp", "get-images --name '*.bmp'"),
-        ("ls a.bmp photo.bmp", "get-images --name '*.bmp'"),
         ("get-images other", "get-images --album other"),
         ("ls alice", "get-images --by alice"),
         ("ls beach", "get-images --tag beach"),
-        ("get-metadata a.bmp", "get-metadata --name a.bmp"),
         ("members other", "members --album other"),
         ("log a.bmp", "log --image a.bmp"),
         ("tag a.bmp sea", "tag sea a.bmp"),
@@ -288,7 +289,7 @@ fn first_guesses_work_or_name_a_line_that_does() {
         ("caption photo (1) at noon", 4, "caption 'photo (1).bmp' 'at noon'"),
         ("filter a.bmp sepia blur", 0, "look:sepia+blur:2 of a.bmp"),
         ("info photo (1)", 0, "photo (1).bmp"),
-        ("ls --album Summer 2026", 0, "a.bmp"),
+        ("members --album Summer 2026", 0, "alice"),
     ] {
         let result = run(&alice, line);
         assert!(

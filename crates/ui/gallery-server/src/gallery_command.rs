@@ -103,7 +103,7 @@ pub async fn print_link(wish: LinkWish, control: &Control, ui: &Ui) -> Result<st
 
 fn album_request(wish: &LinkWish) -> InAlbum<GetMetadata> {
     let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
-    GetMetadata { select: no_images, at: None }.in_album(wish.album.clone())
+    GetMetadata { select: no_images, ..GetMetadata::default() }.in_album(wish.album.clone())
 }
 
 /// Makes the link. Also returns the album's name, which is empty if none was named and none is entered.

@@ -83,7 +83,10 @@ async fn find_albums(first: &Control, labels: &[String]) -> Result<Vec<AlbumEntr
     for label in labels {
         let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
         let album: Metadata = first
-            .get(GetMetadata { select: no_images, at: None }.in_album(Some(label.as_str().into())))
+            .get(
+                GetMetadata { select: no_images, ..GetMetadata::default() }
+                    .in_album(Some(label.as_str().into())),
+            )
             .await?;
         ids.push(album.album_id);
     }

@@ -70,7 +70,8 @@ impl Removal {
         for album in albums.into_iter().filter(|album| album.here) {
             // In a private album, the wait for another member's copy would only run out.
             let no_images = SelectFlags { limit: Some(0), ..SelectFlags::default() };
-            let about = GetMetadata { select: no_images, at: None }.in_album(Some(album.album_id.into()));
+            let about = GetMetadata { select: no_images, ..GetMetadata::default() }
+                .in_album(Some(album.album_id.into()));
             let is_private = node.control.get(about).await.is_ok_and(|about| about.members.len() == 1);
 
             let sync = Sync { timeout_ms: SYNC_MS, one_copy: !is_private, quiet: false }

@@ -88,6 +88,7 @@ works  save edit.png given/saved/
 works  save kid.png given/by-name/
 works  export given/files --shown --name kid.png
 works  export --web given/page --name kid.png
+fails  guest-link whole.png
 works  publish space --url http://127.0.0.1:0 --name kid.png
 works  published
 works  copy-image kid.png --to other

@@ -1,7 +1,7 @@
 //! The warnings that the reply of any command may get. The registry looks for them before and after it runs a command.
 
 use crate::prelude::*;
-use crate::selection::select::Tie;
+use crate::selection::select::{Tie, emptied_text};
 
 /// `--json` prints these keys after the reply's own, and leaves out those that are empty.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -13,6 +13,9 @@ pub struct Warnings {
     /// The images that rank the same where `--limit` ends.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub tie: Option<Tie>,
+    /// The flag or the word of a search that has left nothing of the selection.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub emptied_by: Option<String>,
     /// That the user has followed an heir who was removed, or whom the owner did not name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heir_warning: Option<String>,
@@ -32,6 +35,7 @@ impl Warnings {
         let mut notes: String =
             self.match_doubts.iter().map(|doubt| format!("warning: {}\n", clean(doubt))).collect();
         notes.extend(self.tie.iter().map(Tie::line));
+        notes.extend(self.emptied_by.iter().map(|flag| format!("{}\n", emptied_text(flag))));
         notes.extend(self.still_shown.iter().map(StillShown::line));
         notes.extend(self.audience_changes.iter().map(AudienceChange::notes));
         notes.extend(

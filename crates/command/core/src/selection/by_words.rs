@@ -28,6 +28,8 @@ pub struct Matches {
     pub in_vain: Vec<String>,
     /// Those of `files` whose camera and place are not known on this computer, if an excluding word may name one. Sorted.
     pub unread: Vec<BlobHash>,
+    /// If there are no `files`: the words at which the last ones dropped out.
+    pub emptied_by: Option<String>,
     pub has_lone_dash: bool,
     /// Whether a word has matched the member who added a file.
     pub names_member: bool,

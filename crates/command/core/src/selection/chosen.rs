@@ -5,6 +5,8 @@ use std::sync::Arc;
 use crdt::ImageView;
 
 use crate::prelude::*;
+use crate::selection::image_choice::ImageChoice;
+use crate::selection::select::SelectFlags;
 
 /// The list goes along with each request of a guest, so it has to stay small.
 const CHOSEN_PHOTOS_MAX: usize = 1000;
@@ -41,6 +43,13 @@ impl ChosenPhotos {
             return Err(Failure::new(Code::TooLarge, why, "put them into an album, and share that"));
         }
         Ok(ChosenPhotos(Arc::new(tops)))
+    }
+
+    /// The photos that typed names and flags select now. Errors: `not_found` if there is none; those of `of_entries`.
+    pub fn selected_by(node: &Snapshot, album: &Album, mut select: SelectFlags) -> Result<Self> {
+        let names = std::mem::take(&mut select.typed_names);
+        let entries = ImageChoice { names, select }.with_stacks(true).find(node, album)?;
+        Self::of_entries(node, album, &entries)
     }
 
     /// These and some more, which are the tops of their stacks.

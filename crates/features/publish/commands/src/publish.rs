@@ -48,17 +48,20 @@ const LIFE_SECONDS_MAX: u64 = 100 * 366 * 24 * 60 * 60;
   calotype publish s3://family/web --url https://family.s3.amazonaws.com/web
   /publish --tag best --password")]
 pub struct Arguments {
-    /// A folder, s3://BUCKET/FOLDER, or the address of a WebDAV share
-    #[arg(value_name = "PLACE", requires = "url")]
+    /// A folder, s3://BUCKET/FOLDER, or the address of a WebDAV share; only with --url
+    #[arg(value_name = "PLACE")]
     pub space: Option<String>,
+    /// Show only these photos, by names or patterns (default: the whole album)
+    #[arg(value_name = "NAME")]
+    pub images: Vec<String>,
     /// The https:// address at which browsers find PLACE
     #[arg(long, value_name = "ADDRESS", requires = "space")]
     pub url: Option<String>,
     /// The server of an s3:// bucket that is not Amazon's
-    #[arg(long, value_name = "URL", requires = "space")]
+    #[arg(long, value_name = "URL", requires = "url")]
     pub endpoint: Option<String>,
     /// Read USER:PASSWORD of a share, or KEY:SECRET of a bucket, from FILE
-    #[arg(long, value_name = "FILE", requires = "space")]
+    #[arg(long, value_name = "FILE", requires = "url")]
     pub secret_file: Option<PathBuf>,
     /// Also require a password from visitors; the command asks for it, or reads it with --password-file
     #[arg(long)]
@@ -84,7 +87,17 @@ pub struct Arguments {
 impl Typed for Arguments {
     const MAY_ASK_FOR_PASSWORD: bool = true;
 
-    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        // Without `--url`, the first word is a name too.
+        let first_name = self.space.take_if(|_| self.url.is_none());
+        let is_place =
+            |word: &str| word.contains('/') || paths::make_absolute(word.as_ref(), context).is_dir();
+        if first_name.as_deref().is_some_and(is_place) {
+            let hint = "add --url with the address at which browsers find it";
+            return Err(Failure::new(Code::Usage, "a web space needs --url", hint));
+        }
+        self.select.typed_names = first_name.into_iter().chain(self.images).collect();
+
         // Flattened, they would ask for the `--place` that selects images.
         let flags = PlaceFlags { endpoint: self.endpoint, secret_file: self.secret_file };
         let url = self.url.as_deref().map(remote::web::secure_address).transpose()?;
@@ -136,6 +149,7 @@ impl Command for Publish {
     const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::ForOutsiders(album)));
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
+    completes_names_in!(select.typed_names);
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::at_home("publish", |page| {
@@ -244,18 +258,24 @@ impl Publish {
         node: &Handle,
         destination: Destination,
     ) -> Result<(Link, String)> {
-        let Publish { chosen, password, originals, names, seconds, label, select, .. } = self;
+        let Publish { mut chosen, password, originals, names, seconds, label, select, .. } = self;
         let album = album_label;
         let mut select = SelectFlags { stacks: true, ..select };
         let look = move |node: &Snapshot| {
             let shown = AlbumToShow::find(node, album.as_deref())?;
             let album = node.album(album.as_deref())?;
+
+            // A name can pass to another photo, so the link keeps the photos themselves.
+            if !select.typed_names.is_empty() {
+                chosen = Some(ChosenPhotos::selected_by(node, album, select)?);
+                select = SelectFlags { stacks: true, ..SelectFlags::default() };
+            }
             select.find(node, album)?;
             settle_order(node, album, &mut select)?;
             let people = keys_of_people(album, &select);
-            Ok::<_, Failure>((shown, select, people))
+            Ok::<_, Failure>((shown, select, people, chosen))
         };
-        let (AlbumToShow { id: album, name, user: maker }, select, people) =
+        let (AlbumToShow { id: album, name, user: maker }, select, people, chosen) =
             node.read_snapshot(look).await??;
         check_terms(seconds, password.as_ref(), "give a time such as --for 30d, or none")?;
         let link = Link {

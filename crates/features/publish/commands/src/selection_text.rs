@@ -26,6 +26,7 @@ pub(super) fn merged(kept: SelectFlags, told: SelectFlags) -> SelectFlags {
         filter: told.filter.or(kept.filter),
         copies: told.copies.or(kept.copies),
         limit: told.limit.or(kept.limit),
+        per: told.per.or(kept.per),
         offset: if told.offset > 0 { told.offset } else { kept.offset },
         ..kept
     }
@@ -57,6 +58,7 @@ pub(super) fn flags_text(select: &SelectFlags) -> String {
         ("filter", filter),
         ("copies", select.copies.map(|count| count.to_string())),
         ("limit", select.limit.map(|count| count.to_string())),
+        ("per", select.per.map(|per| per.name().to_owned())),
         ("offset", (select.offset > 0).then(|| select.offset.to_string())),
     ];
     flags.extend(select.tags.iter().map(|tag| ("tag", Some(tag.clone()))));

@@ -151,6 +151,7 @@ impl GroupChoice {
         album: &Album,
         ImageChoice { names, select }: ImageChoice,
     ) -> Result<Self> {
+        refuse_per(&select)?;
         let named =
             (!names.is_empty()).then(|| ImageChoice::from_names(names).find(node, album)).transpose()?;
         Ok(Self { named: named.map(|views| views.iter().map(|view| view.image.hash).collect()), select })
@@ -179,6 +180,7 @@ impl GroupChoice {
 
     /// As `new`. Each name may be of another album.
     fn on_shelf(shelf: &Shelf<'_>, ImageChoice { names, select }: ImageChoice) -> Result<Self> {
+        refuse_per(&select)?;
         let mut named: Option<HashSet<BlobHash>> = None;
         for name in names {
             let choice = ImageChoice::from_names(vec![name]);
@@ -211,6 +213,14 @@ impl GroupChoice {
 
     pub(super) fn page<Group>(&self, groups: Vec<Group>) -> Vec<Group> {
         self.select.page_of(groups).collect()
+    }
+}
+
+/// Here `--limit` counts groups of copies, which have no one date or member.
+fn refuse_per(select: &SelectFlags) -> Result<()> {
+    match select.per {
+        Some(_) => Err(Failure::new(Code::Usage, "duplicates cannot be selected with --per", "leave it out")),
+        None => Ok(()),
     }
 }
 

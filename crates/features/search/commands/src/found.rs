@@ -47,8 +47,15 @@ pub(super) async fn select_page(
 ) -> Result<FoundImages> {
     let Ranking { hits, indexed, weaker_files, content_failure, explanation, .. } = ranking;
     let files: Vec<BlobHash> = hits.iter().map(|hit| hit.file).collect();
+
+    // The reply itself names the words that no photo has, and offers the weaker guesses.
+    let is_explained = !explanation.unmatched.is_empty() || !weaker_files.is_empty();
+    if let Some(words) = explanation.emptied_by.as_ref().filter(|_| files.is_empty() && !is_explained) {
+        select.emptied_report.note_words(words);
+    }
+
     let read_page = move |shelf: &Shelf<'_>| {
-        let only_count = SelectFlags { limit: Some(0), sort: None, ..select.clone() };
+        let only_count = SelectFlags { limit: Some(0), per: None, sort: None, ..select.clone() };
         let (node, Some(album)) = (shelf.node, shelf.single()) else {
             let found = select.find_across(shelf, Some(&files))?;
             let page_files: Vec<BlobHash> = found.0.iter().map(|(_, view)| view.image.hash).collect();
@@ -118,7 +125,7 @@ impl Show for FoundImages {
             let among = part.whole();
             notes = format!("no good match among {among} in {}\n", clean(album));
         }
-        let Explanation { read, unmatched } = &self.explanation;
+        let Explanation { read, unmatched, .. } = &self.explanation;
         for Reading { words, meaning } in read.iter().filter(|_| offset == 0) {
             notes += &format!("\"{}\": {}\n", shorten(words, 60), shorten(meaning, 200));
         }

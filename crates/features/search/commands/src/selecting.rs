@@ -129,6 +129,7 @@ async fn find_matches(
         }
         Ok(Matches {
             names_member: found.hits.iter().any(|hit| hit.matched.iter().any(|field| field == Field::Member)),
+            emptied_by: found.explanation.emptied_by.filter(|_| files.is_empty()),
             files,
             excluded: found.unwanted,
             in_vain,

@@ -107,7 +107,7 @@ mod tests {
         let select = crate::api::SelectFlags { twins: true, ..Default::default() };
         check(
             &["watch", "1m", "/get-metadata", "--album", "trip"],
-            (60_000, GetMetadata { select, at: None }.in_album(album).into(), false),
+            (60_000, GetMetadata { select, ..Default::default() }.in_album(album).into(), false),
         );
         assert_eq!(task_of(&["watch"]).unwrap(), DoorTask::Watch(Watched::News { since: Vec::new() }));
         let refused = |line: &[&str]| task_of(line).unwrap_err();

@@ -33,7 +33,7 @@ use commands_core::control::{FollowMessages, Watch, lines};
 use commands_core::edits::with_edit_guard;
 use commands_core::entrances::AudiencesBefore;
 use commands_core::prelude::blocking;
-use commands_core::selection::select::TieReport;
+use commands_core::selection::select::{EmptiedReport, TieReport};
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
 use gallery_api::page_command::{InAllAlbums, PageCommand};
@@ -158,10 +158,12 @@ async fn check_and_run(
     }
     Box::pin(succession_commands::before_edit::follow_hand_overs(node, &request)).await?;
     let (mut match_doubts, mut tie_report) = (Vec::new(), TieReport::default());
+    let mut emptied_report = EmptiedReport::default();
     let album = if request.is::<InAllAlbums>() { Some(ALL_ALBUMS.into()) } else { request.album.clone() };
     if let Some(select) = request.selection() {
         Box::pin(select.look_up(node, album.clone(), progress_sender)).await?;
         (match_doubts, tie_report) = (select.doubts(), select.listen_for_tie());
+        emptied_report = select.listen_for_emptied();
     }
     if let Some(change) = request.get::<ChangeLink>() {
         match_doubts = Box::pin(change.match_doubts(node, progress_sender)).await?;
@@ -221,13 +223,16 @@ async fn check_and_run(
         Ok(reply) => (reply, None),
         Err(failure) => {
             let failure = with_offline_hint(with_privacy_hint(failure), node);
-            let Some(part) = failure.any_reply().cloned() else { return Err(failure) };
+            let Some(part) = failure.any_reply().cloned() else {
+                return Err(emptied_report.explain(failure));
+            };
             (part, Some(failure))
         }
     };
 
     // 5. Add the warnings to those that the command has found itself.
     reply.warnings.match_doubts = match_doubts;
+    reply.warnings.emptied_by = emptied_report.emptied_by();
     reply.warnings.tie = tie_report.tie();
     if let Some(heirs_before) = heirs_before
         && let Some(warning) = Box::pin(heirs_before.of_written_album(node)).await

@@ -9,7 +9,6 @@ use crate::cli::properties::album_in_hints;
 use commands_core::arguments::offered_line::{flag_with_value, offered_line};
 use commands_core::arguments::spaced_names::file_extension;
 use commands_core::prelude::*;
-use commands_core::selection::image_choice::looks_like_pattern;
 use status_commands::meanings::{NamedKind, WordMeaning};
 
 /// What these commands do for a name of another kind, if that is their only argument. `{}` stands for the name.
@@ -86,7 +85,6 @@ impl Adviser<'_> {
             .or_else(|| self.missing_target().map(hinted))
             .or_else(|| self.other_order())
             .or_else(|| self.wrong_kind(best))
-            .or_else(|| self.pattern_for_list())
             .or_else(|| self.unknown_name().map(hinted))
             .or_else(|| self.too_many_words().map(hinted))
             .or_else(|| self.missing_quotes(best?))
@@ -277,7 +275,8 @@ impl Adviser<'_> {
         // An album chooses no images, and `/filter` takes flags only beside a pattern.
         let place_of_images = slots.iter().position(|slot| matches!(slot, Slot::Any(_)));
         let has_images = reading.groups.iter().any(|group| group.thing.is_image());
-        if let Some(place) = place_of_images.filter(|place| !has_images && *place <= arguments.len()) {
+        let needs_pattern = !has_images && self.grammar.slots != [Slot::Any(Thing::Image)];
+        if let Some(place) = place_of_images.filter(|place| needs_pattern && *place <= arguments.len()) {
             arguments.insert(place, "*");
         }
         Some(self.line.offer(&arguments, &flags))
@@ -298,9 +297,7 @@ impl Adviser<'_> {
     /// `/filter ~/Pictures/a.jpg sepia`
     fn advice_for_path(&self, path: &str, rest: &[usize]) -> Option<Failure> {
         let is_plainly_path = file_extension(path).is_some() || path.contains(std::path::is_separator);
-        let wants_images =
-            self.grammar.takes(Thing::Image) || (self.line.name == "get-images" && rest.is_empty());
-        if !is_plainly_path || !wants_images {
+        if !is_plainly_path || !self.grammar.takes(Thing::Image) {
             return None;
         }
 
@@ -314,7 +311,7 @@ impl Adviser<'_> {
                 _ if self.grammar.deletes => None,
                 Code::NotFound if self.failure.suggests_name() => Some(self.beside_suggestion(advice)),
                 Code::NotFound => Some(format!("{}; {advice}", self.failure.hint)),
-                _ => self.grammar.slots.is_empty().then_some(advice),
+                _ => None,
             };
             return hint.map(|hint| with_hint(self.failure, hint));
         };
@@ -361,25 +358,6 @@ impl Adviser<'_> {
             }
             _ => None,
         }
-    }
-
-    /// `/getImages *.jpg`
-    fn pattern_for_list(&self) -> Option<Failure> {
-        let takes_pattern = self.line.takes_flag("name") && !self.line.has_flag("name");
-        if !self.grammar.slots.is_empty() || !takes_pattern {
-            return None;
-        }
-
-        let pattern = match self.line.words_at(&self.line.arguments)[..] {
-            [word] if looks_like_pattern(word) || file_extension(word).is_some() => word.to_owned(),
-            [word] => format!("*{word}*"),
-            // A shell has replaced the pattern by the names of the files in its folder.
-            [first, ..] => format!("*.{}", file_extension(first)?),
-            [] => return None,
-        };
-        let offer = self.line.offer(&[], &[flag_with_value("name", &pattern)]);
-        let has_other_hint = self.failure.suggests_name();
-        (!has_other_hint).then(|| with_correction(self.failure, "--name chooses images by name:", offer))
     }
 
     /// `/invite bob`. The node does not know who has an account, or which albums other people have.

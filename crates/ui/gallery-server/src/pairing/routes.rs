@@ -29,7 +29,7 @@ use crate::responses::{Answer, Outcome, json_response, object_response, refuse_q
 use crate::{Gallery, GalleryState};
 use cli::api::{
     Access, Agreed, BrowserList, Browsers, Failure, GUEST_BYTES_DEFAULT, GuestLinkEntry, GuestLinks,
-    MakeGuestLink, PageAnswer, Question, Reply, Request, Result, SentRequest,
+    MakeGuestLink, PageAnswer, Question, Reply, Request, Result, SelectFlags, SentRequest,
 };
 use cli::host::run_blocking;
 use cli::sharing::{Browser, Holder};
@@ -121,8 +121,10 @@ async fn make_guest_link(
     let Wish { seconds, add, originals, names, comment, label, agreed } = read_json(body).await?;
     let bytes = add.then_some(GUEST_BYTES_DEFAULT);
     let no_lan = !gallery.node.settings().lan.value;
-    let link = MakeGuestLink { seconds, bytes, originals, names, chosen: None, comment, label, no_lan }
-        .in_album(Some(album));
+    let select = SelectFlags::default();
+    let link =
+        MakeGuestLink { seconds, bytes, originals, names, chosen: None, select, comment, label, no_lan }
+            .in_album(Some(album));
 
     let mut request = Request::from(link);
     request.agreed = agreed;

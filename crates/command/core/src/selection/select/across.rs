@@ -11,12 +11,19 @@ use super::page::views_of;
 use super::{SelectFlags, Sort};
 use crate::prelude::*;
 use crate::selection::all_albums::{Shelf, Shelved};
+use crate::selection::image_choice::ImageChoice;
 
 impl SelectFlags {
     /// The page that the flags ask for, with each file once, and how many files match. With `ranked` only these files count, in
     /// their order unless `--sort` asks for another.
     pub fn find_across(&self, shelf: &Shelf<'_>, ranked: Option<&[BlobHash]>) -> Result<(Vec<Shelved>, u64)> {
-        if let Some(files) = ranked.filter(|_| self.sort.is_none() && !self.unpaged().narrows()) {
+        if !self.typed_names.is_empty() {
+            let files = files_named(shelf, &self.typed_names)?;
+            return Self { typed_names: Vec::new(), ..self.clone() }.find_across(shelf, Some(&files));
+        }
+
+        let is_only_cut = self.sort.is_none() && self.per.is_none() && !self.unpaged().narrows();
+        if let Some(files) = ranked.filter(|_| is_only_cut) {
             return Ok(self.page_of_ranked(shelf, files));
         }
         let dates = shelf.corrected_dates();
@@ -89,12 +96,22 @@ impl SelectFlags {
             &views,
             (0..views.len()).collect(),
         );
+        let order = self.limit_groups(shelf.node, &views, order);
+        let total = order.len() as u64;
         let page = self.page_of(order).map(|position| (albums[position], views[position].clone()));
-        Ok((page.collect(), views.len() as u64))
+        Ok((page.collect(), total))
     }
 
     fn unpaged(&self) -> Self {
-        Self { sort: None, reverse: false, limit: None, offset: 0, ignores_arrangement: true, ..self.clone() }
+        Self {
+            sort: None,
+            reverse: false,
+            limit: None,
+            per: None,
+            offset: 0,
+            ignores_arrangement: true,
+            ..self.clone()
+        }
     }
 
     /// Reads no entry beyond the page.
@@ -114,8 +131,23 @@ impl SelectFlags {
         (self.page_of(shown).filter_map(|file| shelf.entry_of(&file)).collect(), total)
     }
 
-    /// What `--offset` and `--limit` leave.
+    /// What `--offset` and `--limit` leave. With `--per`, the groups must have been limited before.
     pub fn page_of<T>(&self, all: Vec<T>) -> impl Iterator<Item = T> + use<T> {
-        all.into_iter().skip(self.offset).take(self.limit.unwrap_or(usize::MAX))
+        let limit = self.limit.filter(|_| self.per.is_none());
+        all.into_iter().skip(self.offset).take(limit.unwrap_or(usize::MAX))
     }
+}
+
+/// The files that these names and patterns mean, each once and in the typed order. Each name may be of another album.
+fn files_named(shelf: &Shelf<'_>, names: &[String]) -> Result<Vec<BlobHash>> {
+    let mut files = Vec::new();
+    for name in names {
+        let choice = ImageChoice::from_names(vec![name.clone()]);
+        let entries = shelf.find_in_each(&|album| choice.find(shelf.node, album))?;
+        files.extend(entries.iter().map(|(_, view)| view.image.hash));
+    }
+
+    let mut seen: HashSet<BlobHash> = HashSet::new();
+    files.retain(|file| seen.insert(*file));
+    Ok(files)
 }

@@ -14,8 +14,10 @@ use node::custody::further::FurtherCopies;
 use node::images::pattern::Pattern;
 use node::photos::pool::Pool;
 
+use super::emptied::{EmptiedReport, Outcome, quoted};
 use super::{FilterChoice, RatingChoice, SelectFlags};
 use crate::prelude::*;
+use crate::selection::by_words::Matches;
 use crate::selection::image_choice::view_of_removed;
 use crate::selection::person::person_named;
 
@@ -68,21 +70,48 @@ impl<'a> Candidate<'a> {
 /// What one flag asks of an image.
 type Condition<'a> = Box<dyn Fn(Candidate<'_>) -> bool + 'a>;
 
-/// What the flags ask of an image.
+/// What the flags ask of an image. Each condition has the flag that it stands for, as people are told.
 #[derive(Default)]
-struct Conditions<'a>(Vec<Condition<'a>>);
+struct Conditions<'a>(Vec<(String, Condition<'a>)>);
 
 impl<'a> Conditions<'a> {
-    fn require(&mut self, condition: impl Fn(Candidate<'_>) -> bool + 'a) {
-        self.0.push(Box::new(condition));
+    fn require(&mut self, flag: &str, condition: impl Fn(Candidate<'_>) -> bool + 'a) {
+        let condition: Condition<'a> = Box::new(condition);
+        self.0.push((flag.to_owned(), condition));
     }
 
-    fn require_one_of(&mut self, files: HashSet<BlobHash>) {
-        self.require(move |candidate| files.contains(&candidate.file()));
+    fn require_one_of(&mut self, flag: &str, files: HashSet<BlobHash>) {
+        self.require(flag, move |candidate| files.contains(&candidate.file()));
     }
 
-    fn are_met_by(&self, candidate: Candidate<'_>) -> bool {
-        self.0.iter().all(|condition| condition(candidate))
+    /// Keeps the images that meet all conditions, and reports the flag that leaves none.
+    fn apply<T>(
+        &self,
+        images: &mut Vec<T>,
+        report: &EmptiedReport,
+        meets: impl Fn(&T, &Condition<'a>) -> bool,
+    ) {
+        if images.is_empty() {
+            return;
+        }
+
+        for (position, (flag, condition)) in self.0.iter().enumerate() {
+            images.retain(|image| meets(image, condition));
+            if images.is_empty() {
+                // The flag of `take_indexed_flag` comes before all of these.
+                report.note(Outcome::Emptied(position + 1, flag.clone()));
+                return;
+            }
+        }
+        report.note(Outcome::Selected);
+    }
+}
+
+/// `--match`, with the word of its search that has left nothing.
+fn match_flag(found: &Matches) -> String {
+    match &found.emptied_by {
+        Some(words) => format!("{} in --match", quoted(words)),
+        None => "--match".to_owned(),
     }
 }
 
@@ -103,9 +132,8 @@ impl SelectFlags {
         mut entries: Vec<EntryRef<'a>>,
     ) -> Result<Vec<EntryRef<'a>>> {
         let conditions = self.conditions(node, album, &[])?;
-        if !conditions.0.is_empty() {
-            entries.retain(|entry| conditions.are_met_by(Candidate::Live(*entry)));
-        }
+        conditions
+            .apply(&mut entries, &self.emptied_report, |entry, accepts| accepts(Candidate::Live(*entry)));
         Ok(entries)
     }
 
@@ -131,7 +159,7 @@ impl SelectFlags {
         }
 
         let conditions = self.conditions(node, album, &trash)?;
-        views.retain(|view| conditions.are_met_by(Candidate::Read(view)));
+        conditions.apply(&mut views, &self.emptied_report, |view, accepts| accepts(Candidate::Read(view)));
         Ok(views)
     }
 
@@ -141,16 +169,24 @@ impl SelectFlags {
         if let Some(ids) = &self.ids {
             // The flag stays, since a file may have further entries.
             let files: BTreeSet<&BlobHash> = ids.iter().map(|(file, _)| file).collect();
-            album.entries_of_files(&mut files.into_iter())
-        } else if let Some(found) = self.matching.take_if(|it| it.found.is_some()).and_then(|it| it.found) {
-            album.entries_of_files(&mut found.files.iter())
-        } else if let Some(files) = self.place.take_if(|it| it.files.is_some()).and_then(|it| it.files) {
-            album.entries_of_files(&mut files.iter())
-        } else if let Some(wanted) = self.tags.pop() {
-            album.entries_tagged(&|tag| is_same_tag(tag, &wanted))
-        } else {
-            album.entry_refs().collect()
+            return album.entries_of_files(&mut files.into_iter());
         }
+
+        let (flag, entries) =
+            if let Some(found) = self.matching.take_if(|it| it.found.is_some()).and_then(|it| it.found) {
+                (match_flag(&found), album.entries_of_files(&mut found.files.iter()))
+            } else if let Some(files) = self.place.take_if(|it| it.files.is_some()).and_then(|it| it.files) {
+                ("--place".to_owned(), album.entries_of_files(&mut files.iter()))
+            } else if let Some(wanted) = self.tags.pop() {
+                (format!("--tag {wanted}"), album.entries_tagged(&|tag| is_same_tag(tag, &wanted)))
+            } else {
+                return album.entry_refs().collect();
+            };
+
+        if entries.is_empty() && album.image_count() > 0 {
+            self.emptied_report.note(Outcome::Emptied(0, flag));
+        }
+        entries
     }
 
     /// `trash` is empty unless removed files will be asked about.
@@ -174,19 +210,19 @@ impl SelectFlags {
         album: &'a Album,
     ) -> Result<()> {
         if let Some(ids) = &self.ids {
-            conditions.require(move |it| ids.contains(&(it.file(), it.id())));
+            conditions.require("the choice of photos", move |it| ids.contains(&(it.file(), it.id())));
         }
         if let Some(name) = &self.by {
             let no_member = format!("no member {name:?} in {}", album.name());
             let authors = users_named(node, album, name, no_member, "\0/members lists them")?;
-            conditions.require(move |it| authors.contains(&it.added_by()));
+            conditions.require("--by", move |it| authors.contains(&it.added_by()));
         }
         if let Some(taken) = &self.taken {
-            conditions.require(move |it| taken.selects(it.taken().as_deref()));
+            conditions.require("--taken", move |it| taken.selects(it.taken().as_deref()));
         }
         if let Some(pattern) = self.pattern()? {
             let names = LazyCell::new(move || ShownNames::of(album));
-            conditions.require(move |candidate| match candidate {
+            conditions.require("--name", move |candidate| match candidate {
                 Candidate::Read(view) => name_matches(view, &pattern),
                 Candidate::Live(entry) => {
                     pattern.matches(entry.name())
@@ -195,10 +231,10 @@ impl SelectFlags {
             });
         }
         if let Some(since) = self.since {
-            conditions.require(move |it| it.image_fits(|image| image.at >= since));
+            conditions.require("--since", move |it| it.image_fits(|image| image.at >= since));
         }
         if let Some(filter) = &self.filter {
-            conditions.require(move |it| it.image_fits(|image| filter.selects(image)));
+            conditions.require("--filter", move |it| it.image_fits(|image| filter.selects(image)));
         }
         Ok(())
     }
@@ -239,7 +275,10 @@ impl SelectFlags {
             } else {
                 Finder::of(&node.handle).matching_in_trash(&removed, &matching.search)?
             };
-            conditions.require(move |it| {
+
+            // Which word has left nothing is known only of the album.
+            let flag = if trash.is_empty() { match_flag(found) } else { "--match".to_owned() };
+            conditions.require(&flag, move |it| {
                 let file = it.file();
                 found.files.binary_search(&file).is_ok()
                     || (in_trash.contains(&file) && !album.has_file(&file))
@@ -247,12 +286,12 @@ impl SelectFlags {
         }
         if let Some(place) = &self.place {
             let files = place.files.as_ref().ok_or_else(not_looked_up)?;
-            conditions.require(move |it| files.contains(&it.file()));
+            conditions.require("--place", move |it| files.contains(&it.file()));
         }
         if let Some(choice) = &self.chapter {
             let wanted = choice.find(album)?.map(|chapter| chapter.title);
             let stacks = node::stacks::current_with(node, album, trash);
-            conditions.require(move |it| {
+            conditions.require("--chapter", move |it| {
                 let file = it.file();
                 match (album.chapter_of(&stacks.top_above(&file).unwrap_or(file)), &wanted) {
                     (Some(title), Some(wanted)) => crdt::order::is_same_title(title, wanted),
@@ -263,29 +302,32 @@ impl SelectFlags {
 
         for name in &self.people {
             let person = person_named(album, name)?;
-            conditions.require_one_of(in_both_pools(&|pool| pool.people().files_with(person)));
+            let files = in_both_pools(&|pool| pool.people().files_with(person));
+            conditions.require_one_of(&format!("--person {name}"), files);
         }
         for wanted in &self.tags {
-            conditions.require(move |it| album.tags(&it.file()).any(|tag| is_same_tag(tag, wanted)));
+            let flag = format!("--tag {wanted}");
+            conditions.require(&flag, move |it| album.tags(&it.file()).any(|tag| is_same_tag(tag, wanted)));
         }
         if let Some(lowest) = self.min_rating {
             let pool = self.pool(node, album);
-            conditions.require(move |it| pool.has_stars(&it.file(), lowest));
+            conditions.require("--min-rating", move |it| pool.has_stars(&it.file(), lowest));
         }
         match self.rating {
             None => {}
             Some(RatingChoice::None) => {
                 let rated = in_both_pools(&|pool| pool.rated_files(&|_| true));
-                conditions.require(move |it| !rated.contains(&it.file()));
+                conditions.require("--rating", move |it| !rated.contains(&it.file()));
             }
             Some(RatingChoice::Between { lowest, highest }) => {
-                conditions.require_one_of(in_both_pools(&|pool| pool.files_rated_between(lowest, highest)));
+                let files = in_both_pools(&|pool| pool.files_rated_between(lowest, highest));
+                conditions.require_one_of("--rating", files);
             }
         }
         if let Some(most) = self.copies {
             let custody = Custody::of(node, album);
             let further = self.by_computer.then(|| FurtherCopies::of(node));
-            conditions.require(move |it| {
+            conditions.require("--copies", move |it| {
                 let file = it.file();
                 let copies = match &further {
                     Some(further) => further.places(&file, &custody.verdict(&file)),

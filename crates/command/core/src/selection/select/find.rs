@@ -36,12 +36,7 @@ impl SelectFlags {
     /// Errors: `usage` for a pattern that cannot be read; `not_found` for a member whom the album has never had.
     pub fn find(&self, node: &Snapshot, album: &Album) -> Result<SelectedImages> {
         if !self.typed_names.is_empty() {
-            let which = ImageChoice {
-                names: self.typed_names.clone(),
-                select: Self { typed_names: Vec::new(), ..self.clone() },
-            };
-            let views = which.in_typed_order(album, which.find(node, album)?);
-            return Ok(SelectedImages { total: views.len() as u64, offset: 0, views });
+            return self.find_named(node, album);
         }
 
         let mut entries = self.accepted_in(node, album)?;
@@ -50,6 +45,18 @@ impl SelectFlags {
             return Self { sort: None, ..self.clone() }.arrange_entries(node, album, entries);
         }
         self.arrange_entries(node, album, entries)
+    }
+
+    /// As `find`, among the images of `typed_names`. They keep the typed order unless `--sort` asks for another.
+    fn find_named(&self, node: &Snapshot, album: &Album) -> Result<SelectedImages> {
+        let which = ImageChoice::from_names(self.typed_names.clone());
+        let named = which.find(node, album)?;
+        if !which.has_typed_order() || self.sort.is_some() {
+            return self.select_from(node, album, named);
+        }
+
+        let views = self.accepted_views(node, album, which.in_typed_order(album, named))?;
+        Ok(self.arrange_views(node, album, views, |views| (0..views.len()).collect()))
     }
 
     /// The album's own order, if these flags list the images in it.
@@ -101,7 +108,7 @@ impl SelectFlags {
         let pattern = self.pattern()?;
         let parts_twins = hidden.views().any(|twin| self.may_part_from_twin(twin, pattern.as_ref()));
 
-        if matches!(self.sort, None | Some(Sort::Name)) && !parts_twins {
+        if matches!(self.sort, None | Some(Sort::Name)) && self.per.is_none() && !parts_twins {
             return Ok(self.quick_page(node, album, entries, &hidden));
         }
         Ok(self.arrange_views(node, album, views_of(album, entries), |views| (0..views.len()).collect()))
@@ -122,11 +129,12 @@ impl SelectFlags {
 
         // Views are large, so their positions are sorted, and only the wanted ones move.
         let order = self.sort(node, &|_| album, &views, usual_order(&views));
-        let total = views.len() as u64;
+        let order = self.limit_groups(node, &views, order);
+        let total = order.len() as u64;
         if self.offset == 0 && self.limit.is_none() && order.is_sorted() {
             return SelectedImages { views, total, offset: 0 };
         }
-        let wanted = order.into_iter().skip(self.offset).take(self.limit.unwrap_or(usize::MAX));
+        let wanted = self.page_of(order);
         let mut views: Vec<Option<ImageView>> = views.into_iter().map(Some).collect();
         let views = wanted.filter_map(|position| views[position].take()).collect();
         SelectedImages { views, total, offset: self.offset as u64 }
@@ -187,7 +195,7 @@ impl SelectFlags {
         let (keys, ages): (Vec<_>, Vec<usize>) = keyed.into_iter().unzip();
 
         // The images of one import have the same time, but were still added one after the other.
-        if !matches!(sort, Sort::Date | Sort::Album) {
+        if !matches!(sort, Sort::Date | Sort::Album) && self.per.is_none() {
             self.report_tie(&keys);
         }
         ages.into_iter().map(|age| by_age[age]).collect()

@@ -7,8 +7,10 @@
 mod across;
 mod chapter_flag;
 mod conditions;
+mod emptied;
 mod find;
 mod page;
+mod per_flag;
 mod rating_flag;
 mod stacks;
 mod tie;
@@ -22,8 +24,11 @@ use node::photos::stars::MergedRatings;
 pub use self::chapter_flag::{ChapterChoice, chapter_titled, checked_title, refuse_further_chapters};
 pub(crate) use self::conditions::name_matches;
 pub use self::conditions::users_named;
+pub use self::emptied::EmptiedReport;
+pub(crate) use self::emptied::emptied_text;
 pub use self::find::SelectedImages;
 pub(crate) use self::page::SHORT_PAGE;
+pub use self::per_flag::Per;
 pub use self::rating_flag::RatingChoice;
 pub use self::stacks::{NoStacksFlag, StackFlags, placed_entries, stack_remark};
 pub use self::tie::{Tie, TieReport};
@@ -101,6 +106,10 @@ pub struct SelectFlags {
     /// At most N images
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
+    /// Apply --limit to each day, month, year or member
+    #[arg(long, value_name = "GROUP", requires = "limit")]
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub per: Option<Per>,
     /// Skip the first N images
     #[arg(long, value_name = "N", value_parser = parse_offset, default_value = "0", hide_default_value = true)]
     #[arg(allow_negative_numbers = true)]
@@ -113,6 +122,10 @@ pub struct SelectFlags {
     #[arg(skip)]
     #[serde(skip)]
     pub tie_report: TieReport,
+    /// Where the selection reports which flag has left nothing.
+    #[arg(skip)]
+    #[serde(skip)]
+    pub emptied_report: EmptiedReport,
     /// Whether a stack counts as one image. Commands that know stacks set it by their `StackFlags`.
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]

@@ -21,6 +21,11 @@ const MONTHS: [&str; 12] =
   calotype timeline --tag beach
   /timeline")]
 pub struct Timeline {
+    /// Names or patterns such as 'IMG*' (default: all images)
+    #[arg(value_name = "NAME")]
+    // The request has them in `select`.
+    #[serde(skip)]
+    pub names: Vec<String>,
     #[command(flatten)]
     #[serde(skip)]
     pub all: AllAlbumsFlag,
@@ -33,7 +38,10 @@ pub struct Timeline {
 }
 
 impl Typed for Timeline {
-    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    arguments_are!([Any(Image)]);
+
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.select.typed_names = std::mem::take(&mut self.names);
         let album = self.all.label(context);
         Ok(DoorTask::Ask(self.in_album(album).into()))
     }
@@ -65,6 +73,7 @@ impl Command for Timeline {
     needs_one_album!(ReadsFacts);
 
     selects_by!(select);
+    completes_names_in!(select.typed_names);
 
     type Scope = OfAlbum;
     type Reply = ImageCounts;

@@ -35,6 +35,11 @@ use node::photos::{PhotoCount, Photos};
   /getImages --taken 2024-07..2024-08 --tag beach
   /getImages --by bob --name 'IMG*' --since 2026-01-01")]
 pub struct GetImages {
+    /// Names or patterns such as 'IMG*' (default: all images)
+    #[arg(value_name = "NAME")]
+    // The request has them in `select`.
+    #[serde(skip)]
+    pub names: Vec<String>,
     #[command(flatten)]
     #[serde(skip)]
     pub all: AllAlbumsFlag,
@@ -50,7 +55,10 @@ pub struct GetImages {
 }
 
 impl Typed for GetImages {
-    fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+    arguments_are!([Any(Image)]);
+
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.select.typed_names = std::mem::take(&mut self.names);
         let album = self.all.label(context);
         Ok(DoorTask::Ask(self.in_album(album).into()))
     }
@@ -135,6 +143,7 @@ impl Command for GetImages {
     needs_one_album!(ReadsFacts);
 
     selects_by!(select);
+    completes_names_in!(select.typed_names);
 
     type Scope = OfAlbum;
     type Reply = Images;
@@ -146,7 +155,7 @@ impl Command for GetImages {
     fn next_page(&self, page: &Images) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;
 
-        Some(Self { select, at: self.at.clone(), ..*self })
+        Some(Self { select, ..self.clone() })
     }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {

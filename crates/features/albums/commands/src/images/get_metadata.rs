@@ -27,6 +27,11 @@ const LINES_PER_IMAGE: usize = 6;
   /getMetadata
   /getMetadata --name 'IMG*' --by bob")]
 pub struct GetMetadata {
+    /// Names or patterns such as 'IMG*' (default: all images)
+    #[arg(value_name = "NAME")]
+    // The request has them in `select`.
+    #[serde(skip)]
+    pub names: Vec<String>,
     #[command(flatten)]
     pub select: SelectFlags,
     /// Show the album as it was at a change's ID, a dot or a time, or as a member has it (see /diff)
@@ -35,7 +40,12 @@ pub struct GetMetadata {
 }
 
 impl Typed for GetMetadata {
-    asks_as_typed!();
+    arguments_are!([Any(Image)]);
+
+    fn into_task(mut self, context: &Context<'_>) -> Result<DoorTask> {
+        self.select.typed_names = std::mem::take(&mut self.names);
+        Ok(DoorTask::Ask(self.in_album(context.album()).into()))
+    }
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -78,6 +88,7 @@ impl Command for GetMetadata {
     needs_one_album!(ReadsFiles);
 
     selects_by!(select);
+    completes_names_in!(select.typed_names);
 
     type Scope = OfAlbum;
     type Reply = Metadata;
@@ -90,7 +101,7 @@ impl Command for GetMetadata {
     fn next_page(&self, page: &Metadata) -> Option<Self> {
         let select = self.select.next_page(page.images.len(), page.total)?;
 
-        Some(Self { select, at: self.at.clone() })
+        Some(Self { select, ..self.clone() })
     }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {

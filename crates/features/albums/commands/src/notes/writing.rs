@@ -7,12 +7,13 @@ use node::photos::details::Reading;
 use node::photos::photo::Photo;
 use node::photos::{PhotoCount, Photos, library_with};
 
+use commands_core::arguments::spaced_names::file_extension;
 use commands_core::changes::notes::{NamedNote, Notes};
 use commands_core::common::apart;
 use commands_core::entrances::announcements::{HideWarning, Publication, replaced_edit_line};
 use commands_core::prelude::*;
 use commands_core::printing::page::names_note;
-use commands_core::selection::image_choice::ImageChoice;
+use commands_core::selection::image_choice::{ImageChoice, looks_like_pattern};
 use commands_core::selection::select::SelectFlags;
 
 /// The reply of a command that writes notes.
@@ -220,7 +221,7 @@ pub async fn write_notes(
 }
 
 /// Tells the images from the text in `NAME TEXT…`. A shell makes many names of `*.jpg`, so if all words but the last are names of
-/// images, the last alone is the text. Where flags choose the images, a single word is the text.
+/// images, the last alone is the text. Where flags choose the images, all words are the text unless the first looks like a name.
 pub(crate) fn images_and_text(
     node: &Snapshot,
     album: &Album,
@@ -229,8 +230,13 @@ pub(crate) fn images_and_text(
     example: &str,
 ) -> Result<(Vec<ImageView>, String)> {
     let is_name = |word: &String| matches!(album.image_named(word), crdt::Found::One(_));
+    // A mistyped `sunst.jpg` has to fail, and must not begin the text of all selected images.
+    let looks_like_name = |word: &String| {
+        let is_known = !matches!(album.image_named(word), crdt::Found::None);
+        is_known || looks_like_pattern(word) || file_extension(word).is_some()
+    };
     let name_count = match words.split_last() {
-        Some((_, [])) if select.narrows() => 0,
+        Some((_, others)) if select.narrows() && !others.first().is_some_and(looks_like_name) => 0,
         Some((_, names @ [_, ..])) if names.iter().all(is_name) => names.len(),
         Some((_, [_, ..])) => 1,
         _ => {

@@ -18,6 +18,8 @@ use commands_core::outsiders::left_out::LeftOut;
 use commands_core::outsiders::left_out::names_by_reason;
 use commands_core::outsiders::{Grant, Outside, Withheld};
 use commands_core::prelude::*;
+use commands_core::selection::chosen::ChosenPhotos;
+use commands_core::selection::select::SelectFlags;
 
 /// Number of guest links that are open at once.
 const GUEST_LINKS_MAX: usize = 100;
@@ -38,6 +40,9 @@ const LIFE_MAX: Duration = Duration::from_secs(366 * 24 * 60 * 60);
   calotype guest-link --label grandma --for 30d
   /guestLink --add --originals")]
 pub struct Arguments {
+    /// Show only these photos, by names or patterns (default: the whole album)
+    #[arg(value_name = "NAME")]
+    pub images: Vec<String>,
     /// How long the link works, up to one year
     #[arg(long = "for", value_name = "TIME", default_value = "7d", value_parser = when::parse_duration)]
     pub lasts: Duration,
@@ -59,10 +64,20 @@ pub struct Arguments {
     /// Who the link is for
     #[arg(long, value_name = "TEXT")]
     pub label: Option<String>,
+    #[command(flatten)]
+    pub select: SelectFlags,
 }
 
 impl Typed for Arguments {
+    arguments_are!([Any(Image)]);
+
     fn into_task(self, context: &Context<'_>) -> Result<DoorTask> {
+        let select = SelectFlags { typed_names: self.images, ..self.select };
+        if self.add && select.narrows() {
+            let why = "guests of a link to chosen photos would not see what they add";
+            return Err(Failure::new(Code::Usage, why, "leave out --add, or share the whole album"));
+        }
+
         let request = MakeGuestLink {
             seconds: self.lasts.as_secs(),
             bytes: self.add.then_some(self.up_to.unwrap_or(GUEST_BYTES_DEFAULT)),
@@ -70,6 +85,7 @@ impl Typed for Arguments {
             comment: self.comment,
             names: self.names,
             chosen: None,
+            select,
             label: self.label,
             no_lan: !context.settings.lan.value,
         }
@@ -86,8 +102,11 @@ pub struct MakeGuestLink {
     pub originals: bool,
     pub comment: bool,
     pub names: bool,
-    /// The photos that were picked in the gallery. `None`: the whole album.
-    pub chosen: Option<commands_core::selection::chosen::ChosenPhotos>,
+    /// The photos that were picked in the gallery. `None`: those of `select`.
+    pub chosen: Option<ChosenPhotos>,
+    /// The names and flags that were typed. Without any, the link shows the whole album.
+    #[serde(default)]
+    pub select: SelectFlags,
     pub label: Option<String>,
     /// Whether the settings of who asks keep out of the local network. Those of the node count too.
     pub no_lan: bool,
@@ -148,7 +167,7 @@ impl GuestLinkEntry {
             may_download: guest.may_download,
             may_comment: guest.comments_left.is_some(),
             sees_names: guest.sees_names,
-            chosen: guest.chosen.as_ref().map(commands_core::selection::chosen::ChosenPhotos::count),
+            chosen: guest.chosen.as_ref().map(ChosenPhotos::count),
             reach: reach.to_owned(),
             served,
             lacks_ffmpeg: !video::is_installed(),
@@ -188,6 +207,7 @@ impl Command for MakeGuestLink {
     const NAME: &str = "make-guest-link";
     const ACCESS: Access = Access::Paired;
     const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::ForOutsiders(album)));
+    selects_by!(select);
 
     const FROM_PAGE: &[PageRule] = &[
         // A guest link to chosen photos. It cannot let guests add, since they would not see what they have added.
@@ -195,6 +215,7 @@ impl Command for MakeGuestLink {
             let chosen = Some(page.chosen_photos()?);
             Ok(MakeGuestLink {
                 chosen,
+                select: SelectFlags::default(),
                 seconds: page.required("seconds")?,
                 bytes: None,
                 originals: page.get("originals")?,
@@ -211,12 +232,17 @@ impl Command for MakeGuestLink {
     type Scope = OfAlbum;
     type Reply = GuestLinkEntry;
 
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new(&mut self.select.typed_names).unique())
+    }
+
     fn given_originals(&self, album: Option<AlbumLabel>) -> Option<GivenOriginals> {
         self.originals.then_some(GivenOriginals::ByNewLink(album))
     }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
-        let MakeGuestLink { seconds, bytes, originals, names, chosen, comment, label, no_lan } = self;
+        let MakeGuestLink { seconds, bytes, originals, names, mut chosen, select, comment, label, no_lan } =
+            self;
         let album = call.album;
         if !(1..=LIFE_MAX.as_secs()).contains(&seconds) {
             let why = "a guest link lasts a second at least, and a year at most";
@@ -224,6 +250,13 @@ impl Command for MakeGuestLink {
         }
         let label = commands_core::entrances::checked_label(label)?;
         let AlbumToShow { id: album, name, user: maker } = AlbumToShow::resolve(call.node, album).await?;
+        if select.narrows() {
+            let choose = move |node: &Snapshot| {
+                ChosenPhotos::selected_by(node, node.album(Some(&album.hex()))?, select)
+            };
+            chosen = Some(call.node.read_snapshot(choose).await??);
+        }
+
         let lan = call.node.with(|node| node.lan_address).await?;
         let (folder, guest, mut entry) = change_record(call.node, move |folder, record| {
             let now = clock_ms();

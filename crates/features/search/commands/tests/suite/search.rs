@@ -237,6 +237,74 @@ fn every_command_that_selects_looks_up_the_place_and_the_search() {
 }
 
 #[test]
+fn per_applies_the_limit_to_each_group_and_keeps_the_groups_in_order() {
+    let world = World::new();
+    let (alice, _up) = album(&world);
+    for line in ["rate-image b.jpg 5", "rate-image c.jpg 4", "set-date d.jpg --to 2019"] {
+        alice.ok(&words(line));
+    }
+
+    for (line, expected) in [
+        ("get-images --sort rating --limit 1 --per month", "c b"),
+        ("get-images --sort rating --limit 1 --per day --all-albums", "c b"),
+        ("get-images --limit 3 --per year", "a c d b"),
+        ("get-images --limit 2 --per member", "a b"),
+        ("search Rome --words-only --sort name --limit 1 --per year", "a b"),
+    ] {
+        assert_eq!(names(&alice, line), expected, "{line}");
+    }
+    assert_eq!(alice.json(&words("get-images --limit 1 --per year"))["total"], 2);
+    assert_eq!(error(&alice, &words("keep-best --limit 1 --per year --yes"))["code"], "usage");
+}
+
+#[test]
+fn names_patterns_and_flags_select_together() {
+    let world = World::new();
+    let (alice, _up) = album(&world);
+
+    for (line, expected) in [
+        ("get-images c a.jpg b --taken 2019", "c a"),
+        ("get-images [abc]* --sort name --reverse --offset 1 --limit 1", "b"),
+        ("get-images c.jpg a* --all-albums", "c a"),
+        ("get-metadata b.jpg", "b"),
+    ] {
+        assert_eq!(names(&alice, line), expected, "{line}");
+    }
+    assert_eq!(alice.json(&words("get-images *.jpg --limit 1"))["total"], 4);
+    assert_eq!(alice.json(&words("timeline a b --taken 2019"))["total"], 1);
+
+    alice.ok(&words("caption --taken 2021 Harbour weekend"));
+    assert_eq!(names(&alice, "get-images --match harbour,weekend"), "b");
+    assert_eq!(error(&alice, &words("caption --taken 2021 typo.jpg Harbour"))["code"], "not_found");
+
+    // A link never falls back to the whole album.
+    assert_eq!(error(&alice, &words("guest-link a.jpg --taken 2021 --yes"))["code"], "not_found");
+    assert_eq!(alice.json(&words("guest-link a b c --taken 2019 --yes"))["chosen"], 2);
+    assert_eq!(alice.json(&words("guest-link --taken 2021 --yes"))["chosen"], 1);
+    let link = alice.json(&words("publish space a.jpg b --url http://127.0.0.1:0 --yes"));
+    assert_eq!(link["chosen"], 2, "{link}");
+}
+
+#[test]
+fn an_empty_selection_says_what_emptied_it() {
+    let world = World::new();
+    let (alice, _up) = album(&world);
+
+    for (line, expected) in [
+        ("get-images --taken 2019 --tag bets", "--tag bets"),
+        ("get-images --taken 2019 --min-rating 1", "--min-rating"),
+        ("get-images --match Paris,2021", "\"2021\" in --match"),
+        ("search Paris 2021", "\"2021\""),
+        ("export out --taken 1999", "--taken"),
+        ("rate-image a.jpg 5 --taken 2021", "--taken"),
+    ] {
+        let run = alice.run(&words(line), "");
+        assert!(run.err.contains(&format!("nothing is left after {expected}\n")), "{line}: {run:?}");
+    }
+    assert_eq!(alice.json(&words("get-images --taken 2019"))["emptied_by"], Value::Null);
+}
+
+#[test]
 fn the_prompt_shows_hits_in_pages_and_completes_places() {
     let world = World::new();
     let (alice, _up) = album(&world);

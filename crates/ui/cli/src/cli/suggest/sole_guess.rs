@@ -34,9 +34,7 @@ pub fn sole_guess(words: &[String]) -> Option<Vec<String>> {
     let of_two_words = arguments.first().and_then(|second| suggester.for_two_words(first, second));
 
     let (suggestions, arguments) = match (command, of_two_words, arguments) {
-        (Some("get-images" | "list"), _, [word]) if looks_like_pattern(word) => {
-            (vec!["get-images".to_owned()], arguments)
-        }
+        (Some("list"), _, [word]) if looks_like_pattern(word) => (vec!["get-images".to_owned()], arguments),
         (_, Some(suggestions), _) => (suggestions, &arguments[1..]),
         (None, None, _) => (suggester.for_word(first), arguments),
         (Some(_), None, _) => return None,
@@ -71,7 +69,7 @@ mod tests {
             ("whoami", "status"),
             ("who", "members"),
             ("clock", "getOrSet"),
-            ("ls *.jpg", "getImages --name *.jpg"),
+            ("list *.jpg", "getImages --name *.jpg"),
             ("list members", "members"),
             ("create trip", "createAlbum trip"),
             ("getimges --sort name", "getImages --sort name"),

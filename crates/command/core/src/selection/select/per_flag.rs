@@ -1,0 +1,69 @@
+//! The flag `--per`, which applies `--limit` to each day, month, year or member.
+
+use crdt::ImageView;
+use crdt::note::RoughDate;
+
+use super::SelectFlags;
+use super::emptied::Outcome;
+use crate::prelude::*;
+
+/// What `--per` groups the images by.
+#[derive(Debug, Clone, Copy, PartialEq, Eq, Serialize, Deserialize, clap::ValueEnum)]
+#[serde(rename_all = "lowercase")]
+pub enum Per {
+    /// The day on which it was taken
+    Day,
+    /// The month in which it was taken
+    Month,
+    /// The year in which it was taken
+    Year,
+    /// Who added it
+    Member,
+}
+
+impl Per {
+    /// As it is typed.
+    pub fn name(self) -> &'static str {
+        match self {
+            Self::Day => "day",
+            Self::Month => "month",
+            Self::Year => "year",
+            Self::Member => "member",
+        }
+    }
+
+    /// A text that sorts as the groups do. `None` if the image's date is missing or too rough: a scan of 1965 is in no month.
+    fn group_of(self, node: &Snapshot, view: &ImageView) -> Option<String> {
+        let length = match self {
+            Self::Day => "YYYY-MM-DD".len(),
+            Self::Month => "YYYY-MM".len(),
+            Self::Year => "YYYY".len(),
+            Self::Member => return Some(node.name_of(&view.added_by).to_lowercase()),
+        };
+
+        let taken = view.image.taken.as_deref()?;
+        if matches!(RoughDate::of(taken), Some(RoughDate::Decade(_))) {
+            return None;
+        }
+        RoughDate::told(taken).get(..length).map(str::to_owned)
+    }
+}
+
+impl SelectFlags {
+    /// Of these sorted positions of images, keeps the first ones of each group. The groups follow each other, so that the best of
+    /// each month come in the order of a calendar.
+    pub(super) fn limit_groups(&self, node: &Snapshot, views: &[ImageView], order: Vec<usize>) -> Vec<usize> {
+        let (Some(per), Some(limit)) = (self.per, self.limit) else { return order };
+
+        let mut groups: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+        for position in order {
+            if let Some(group) = per.group_of(node, &views[position]) {
+                groups.entry(group).or_default().push(position);
+            }
+        }
+        if groups.is_empty() && !views.is_empty() {
+            self.emptied_report.note(Outcome::Undated);
+        }
+        groups.into_values().flat_map(|group| group.into_iter().take(limit)).collect()
+    }
+}
