@@ -49,24 +49,28 @@ impl Album {
 
     /// Whether this copy says that a user has quit or was removed.
     pub fn is_former_member(&self, user: &UserId) -> bool {
-        !self.lists(user) && self.members().any(|member| member.user == *user)
+        !self.lists(user) && self.present_and_former_users().any(|named| named == *user)
     }
 
     /// The owner, then every user whom a member fact in force names. Former members have the role none.
     pub fn members(&self) -> impl Iterator<Item = MemberView> + '_ {
-        let owner = self.rights.owner;
-        owner.into_iter().chain(self.rights.named_users()).map(|user| {
-            let user = self.graph.users[user as usize];
-            MemberView { user, name: self.name_of(&user).unwrap_or_default(), role: self.role_of(&user) }
+        self.present_and_former_users().map(|user| MemberView {
+            user,
+            name: self.name_of(&user).unwrap_or_default(),
+            role: self.role_of(&user),
         })
+    }
+
+    /// The users of [`Album::members`]. It is much quicker, since it decodes no names.
+    pub fn present_and_former_users(&self) -> impl Iterator<Item = UserId> + '_ {
+        let numbers = self.rights.owner.into_iter().chain(self.rights.named_users());
+        numbers.map(|number| self.graph.users[number as usize])
     }
 
     /// The role of every present member, for comparing replicas.
     pub fn roles(&self) -> BTreeMap<UserId, Role> {
-        self.members()
-            .filter(|member| member.role > Role::None)
-            .map(|member| (member.user, member.role))
-            .collect()
+        let roles = self.present_and_former_users().map(|user| (user, self.role_of(&user)));
+        roles.filter(|(_, role)| *role > Role::None).collect()
     }
 
     /// A member's name, cleaned for display: from the newest grant, or for the owner from the genesis.

@@ -34,7 +34,7 @@ pub(crate) fn membership(album: &Album, user: &UserId, device: &PublicKey) -> Me
         Membership::Former
     } else if album.lists(user) {
         Membership::Member
-    } else if album.members().any(|member| member.user == *user) {
+    } else if album.is_former_member(user) {
         Membership::Former
     } else {
         Membership::Unknown

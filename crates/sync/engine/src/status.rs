@@ -20,13 +20,12 @@ impl Engine {
         let mut access = Access::default();
         for (id, replica) in &self.albums {
             let album = &replica.album;
-            for member in album.members() {
+            for user in album.present_and_former_users() {
                 // If this user is paused, the links stay open, so that this device can tell the other members.
-                let is_paused =
-                    Some(member.user) != me && self.exclusions.members.contains(&(*id, member.user));
-                let reads = member.is_listed() && !is_paused;
-                let users = if reads { &mut access.readers } else { &mut access.former };
-                users.entry(*id).or_default().insert(member.user);
+                let is_paused = Some(user) != me && self.exclusions.members.contains(&(*id, user));
+                let users =
+                    if album.lists(&user) && !is_paused { &mut access.readers } else { &mut access.former };
+                users.entry(*id).or_default().insert(user);
             }
             access.revoked.extend(album.revoked_devices());
             access.revoked.extend(album.inherited_revocations());

@@ -42,8 +42,7 @@ impl Stages {
 impl Node {
     /// The members of an album, former ones included: what those did on the stage still counts.
     fn present_and_former_members(&self, id: &AlbumId) -> BTreeSet<UserId> {
-        let members = self.engine.album(id).into_iter().flat_map(|album| album.members());
-        members.map(|member| member.user).collect()
+        self.engine.album(id).into_iter().flat_map(|album| album.present_and_former_users()).collect()
     }
 
     /// Passes an event to an album's stage, which is made first if this node has none.

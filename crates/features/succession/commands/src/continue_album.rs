@@ -122,14 +122,32 @@ impl Command for ContinueAlbum {
         let total = albums.len() as u64;
         let mut reply = ContinuedAlbums::default();
 
+        // Switching passes over all albums. So all successors are written first, and then it is done once.
+        let mut moved = call.node.successions().turn().await;
+        let mut written = Vec::new();
         for (done, (old, name)) in (0..).zip(albums.clone()) {
             let _ = call.progress.try_send(Progress::new(format!("continuing {name}"), done, total, "share"));
-            match Box::pin(continue_one(call.node, old, without.clone(), at_central.clone())).await {
+            let successor =
+                Box::pin(write_successor(call.node, old, without.clone(), at_central.clone())).await;
+            if let Ok(successor) = &successor {
+                moved.remove(&(old, successor.new));
+            }
+            written.push((name, successor));
+        }
+        let settled = Box::pin(keeper::settle_in_turn(call.node, &mut moved)).await;
+
+        for (name, successor) in written {
+            let continued = match successor.and_then(|successor| settled.clone().map(|()| successor)) {
+                Ok(successor) => Box::pin(announce(call.node, successor)).await,
+                Err(failure) => Err(failure),
+            };
+            match continued {
                 Ok(continued) => reply.albums.push(continued),
                 Err(failure) if total == 1 => return Err(failure),
                 Err(failure) => reply.failed.push(crate::failure_text(&name, &failure)),
             }
         }
+        drop(moved);
 
         if reply.failed.is_empty() {
             call.node
@@ -246,14 +264,22 @@ fn old_album<'a>(node: &'a Snapshot, named: &'a Album) -> Result<&'a Album> {
     })
 }
 
-async fn continue_one(
+/// A successor that is complete, and that this computer has yet to switch to and to announce.
+struct WrittenSuccessor {
+    old: AlbumId,
+    new: AlbumId,
+    without: BTreeSet<UserId>,
+    created: bool,
+    carried: u64,
+}
+
+/// The caller has the turn of successions.
+async fn write_successor(
     node: &Handle,
     old: AlbumId,
     without: BTreeSet<UserId>,
     at_central: BTreeSet<crdt::id::PublicKey>,
-) -> Result<ContinuedAlbum> {
-    let mut moved = node.successions().turn().await;
-
+) -> Result<WrittenSuccessor> {
     let (new, durable) = node.with(move |node| find_or_begin(node, old, at_central)).await??;
     wait_until_stored(durable).await?;
     let created = node.with(move |node| node.followed(old) != new).await?;
@@ -267,10 +293,12 @@ async fn continue_one(
         let choice = node.with(move |node| succession::choose(node, old, new)).await?;
         wait_until_stored(choice.map_err(edit_failure)?).await?;
     }
-    moved.remove(&(old, new));
-    Box::pin(keeper::settle_in_turn(node, &mut moved)).await?;
+    Ok(WrittenSuccessor { old, new, without, created, carried })
+}
+
+async fn announce(node: &Handle, successor: WrittenSuccessor) -> Result<ContinuedAlbum> {
+    let WrittenSuccessor { old, new, without, created, carried } = successor;
     wait_until_stored(node.with(move |node| renew_offer(node, old, new)).await??).await?;
-    drop(moved);
 
     central::announce_members(node, new).await;
     let begin_receipts = move |node: &mut Node| {

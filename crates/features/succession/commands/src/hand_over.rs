@@ -46,6 +46,11 @@ impl HandOver {
 
         let (albums, skipped): (Vec<&Album>, _) =
             albums.into_iter().partition(|it| node.engine.members(it).may(&heir, Role::Viewer));
+        if albums.is_empty() {
+            let message = format!("{} may have been removed, so nothing is handed over", node.name_of(&heir));
+            return Err(Failure::new(Code::Denied, message, "\0/status says why, and how to settle it"));
+        }
+
         let names = |albums: &[&Album]| albums.iter().map(|album| album.name().to_owned()).collect();
         let reply = HandedOver {
             heir: node.name_of(&heir),

@@ -128,7 +128,7 @@ impl Engine {
         let Some(replica) = self.albums.get(&album) else { return };
         devices.sort_unstable();
         devices.dedup();
-        let other_members = || replica.album.members().filter(|member| member.is_listed()).skip(1);
+        let other_members = || replica.album.listed_users().into_iter().skip(1);
         let circle = self.neighbours.circles.entry(album).or_default();
         circle.is_large = devices.len() > LINKS_GOAL || other_members().nth(LINKS_GOAL).is_some();
         if circle.devices != devices {

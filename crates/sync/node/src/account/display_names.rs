@@ -65,10 +65,7 @@ impl Snapshot {
 impl Node {
     /// Called when members, their names, or what this home knows of them have changed.
     pub fn update_names(&mut self) {
-        let mut names: BTreeMap<UserId, String> = BTreeMap::new();
-        for (user, name) in self.members_of_all_albums() {
-            names.entry(user).or_insert(name);
-        }
+        let mut names = self.first_names_of_members();
         let own_user = self.user();
         if let Some((own_user, name)) = own_user.zip(own_user.and_then(|user| self.stated_name(&user))) {
             names.insert(own_user, name);

@@ -155,6 +155,28 @@ impl Snapshot {
         by_album.into_values().flatten()
     }
 
+    /// The same with one name for each user, that of their first album. Only that one is decoded.
+    pub(crate) fn first_names_of_members(&self) -> BTreeMap<UserId, String> {
+        let in_stubs = self
+            .left_out
+            .iter()
+            .flat_map(|(id, stub)| stub.members.iter().map(move |(user, name, _)| (*user, id, Some(name))));
+        let in_loaded = self
+            .engine
+            .all_albums()
+            .flat_map(|album| album.present_and_former_users().map(|user| (user, album.id(), None)));
+
+        let mut places: Vec<(UserId, AlbumId, Option<&String>)> = in_stubs.chain(in_loaded).collect();
+        places.sort();
+        places.dedup_by_key(|(user, ..)| *user);
+
+        let decode = |user: &UserId, id: &AlbumId| self.engine.album(id)?.name_of(user);
+        let with_name = |(user, id, name): (UserId, AlbumId, Option<&String>)| {
+            (user, name.cloned().or_else(|| decode(&user, &id)).unwrap_or_default())
+        };
+        places.into_iter().map(with_name).collect()
+    }
+
     /// A user's name in the first album that states one.
     pub(crate) fn name_in_albums(&self, user: &UserId) -> Option<String> {
         let in_loaded = self.engine.all_albums().find_map(|album| Some((album.id(), album.name_of(user)?)));

@@ -64,14 +64,20 @@ pub fn fetch(node: &mut Node, from: AlbumId, album: AlbumId) -> Result<(), Failu
     if node.entered_albums.contains(&album) {
         return Ok(());
     }
+    keep_hidden(node, from, album)?;
+    node.carry_out();
+    node.access_changed();
+    Ok(())
+}
+
+/// The caller renews the access afterwards. That passes over all albums, so it is done once for many.
+fn keep_hidden(node: &mut Node, from: AlbumId, album: AlbumId) -> Result<(), Failure> {
     crate::swarm::require_room_for_album(node, Some(album))?;
 
     if node.engine.shelf(&album).is_none() {
         shelve(node, &[(album, Some(Shelf::Offered { from }))]);
     }
     crate::keep_album(node, album);
-    node.carry_out();
-    node.access_changed();
     Ok(())
 }
 
@@ -87,11 +93,13 @@ pub fn take_steps(node: &mut Node) -> Vec<Durable> {
     steps.extend(node.engine.all_albums().filter_map(|album| newcomers::due_step(node, album)));
 
     let mut writes = Vec::new();
+    let mut has_new_albums = false;
     for step in steps {
         match step {
             Step::Fetch { from, album } if may_fetch_unasked(node, from, album) => {
-                if let Err(failure) = fetch(node, from, album) {
-                    tracing::info!("a successor is not fetched: {}", failure.message);
+                match keep_hidden(node, from, album) {
+                    Ok(()) => has_new_albums = true,
+                    Err(failure) => tracing::info!("a successor is not fetched: {}", failure.message),
                 }
             }
             Step::Write { album, statement } => match write(node, album, &statement) {
@@ -100,6 +108,11 @@ pub fn take_steps(node: &mut Node) -> Vec<Durable> {
             },
             _ => {}
         }
+    }
+
+    if has_new_albums {
+        node.carry_out();
+        node.access_changed();
     }
     writes
 }
@@ -111,7 +124,7 @@ pub fn takes_part(node: &Snapshot, album: &Album) -> bool {
 
 fn may_fetch_unasked(node: &Snapshot, from: AlbumId, album: AlbumId) -> bool {
     let offered = node.engine.shelves().filter(|(_, shelf)| *shelf == Shelf::Offered { from });
-    offered.count() < OFFERED_MAX && !has_quit(node, &album)
+    offered.count() < OFFERED_MAX && !has_quit(node, &album) && !node.entered_albums.contains(&album)
 }
 
 /// The shelves that are not as the user's choices say. One about which no choice is here stays.

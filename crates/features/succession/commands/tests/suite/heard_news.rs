@@ -323,6 +323,8 @@ fn the_link_of_a_curator_reads_nothing_new_where_his_demotion_has_been_heard() {
     std::fs::create_dir(world.path("stick")).unwrap();
     alice.ok(&["add-vault", "stick", "--share"]);
     world.sync(&users);
+    bob.ok(&["add-vault", "stick"]);
+    carol.ok(&["add-vault", "stick"]);
     let link = bob.ok(&["invite", "--link"]);
     world.sync(&users);
     end_all(peers);
@@ -335,7 +337,6 @@ fn the_link_of_a_curator_reads_nothing_new_where_his_demotion_has_been_heard() {
 
     let _carol = carol.up(&[]);
     wait_for("the demotion", || (!carol.ok(&["members"]).contains("curator")).then_some(()));
-    carol.run(&["add-vault", "stick"], "");
     add_photo(&world, &carol, "lake.bmp", 2);
     carol.run(&["sync", "--timeout", "10s"], "");
     assert!(carol.ok(&["holders", "lake.bmp"]).contains("stick"));
