@@ -15,7 +15,6 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import urllib.error
 import urllib.request
 import zipfile
 from pathlib import Path
@@ -453,30 +452,22 @@ def check_every_place_is_removed(alice: Machine) -> None:
     alice("export", "as-shown", "--shown")
     assert {path.name for path in files_in(alice.folder / "as-shown") if tells_place(path)} == with_place
 
-    unchecked = {"tagged.mkv"}
     for folder, flags in ("stripped", ["--strip-gps"]), ("size-1000", ["--size", "1000"]):
-        run = alice.attempt("export", folder, *flags)
-        assert run.returncode == 7 and "tagged.mkv" in run.stdout and "--keep-gps" in run.stdout, run.stdout
+        alice("export", folder, *flags)
 
         written = files_in(alice.folder / folder)
-        assert {path.stem for path in written} == {path.stem for path in files_in(alice.folder / "places")} - {"tagged"}
+        assert {path.stem for path in written} == {path.stem for path in files_in(alice.folder / "places")}
         assert [path for path in written if tells_place(path) or b"151.215" in path.read_bytes()] == []
         for film in (path for path in written if path.suffix in (".mp4", ".mov")):
             assert frames_of(film) == frames_of(alice.folder / "places" / film.name), film
 
-    refused = set()
     with open_page(alice) as page:
         for name, image in alice.images().items():
             wish = {"images": [{"hash": image["hash"], "name": name}], "finished": True, "jpegs": {}, "strip_gps": True}
             request = urllib.request.Request(f"{page.address}api/download", json.dumps(wish).encode(), page.headers)
-            try:
-                with page.browser.open(request) as answer:
-                    (alice.folder / "download").write_bytes(fetch(page.address + json.load(answer)["path"], page.browser))
-                assert not tells_place(alice.folder / "download"), name
-            except urllib.error.HTTPError as refusal:
-                assert name.encode() in refusal.read(), name
-                refused.add(name)
-    assert refused == unchecked
+            with page.browser.open(request) as answer:
+                (alice.folder / "download").write_bytes(fetch(page.address + json.load(answer)["path"], page.browser))
+            assert not tells_place(alice.folder / "download"), name
 
 
 def main() -> None:

@@ -34,7 +34,7 @@ does bob block alice
 until_true "they are apart" apart alice bob
 edit() { does "$1" --no-sync "${@:2}"; }
 edit alice filter IMG_00000.jpg sepia
-edit alice caption 'IMG_????0.jpg' "by alice"
+edit alice caption 'IMG_????0.jpg' "by alice" --yes
 edit bob untag library 'IMG_????0.jpg'
 edit alice turn 'IMG_????2.jpg' 90
 edit bob set-date 'IMG_????2.jpg' --shift -7h

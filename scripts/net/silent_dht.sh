@@ -30,7 +30,7 @@ works alice create-album trip >/dev/null
 say "Alice makes a code, and starts calotype only after Bob has looked for it in vain"
 invites
 says invite '"internet":true'
-TRACE=node::code=debug joins bob "$(text code <"$WORLD/invite.json")" &
+TRACE=node::invitations=debug joins bob "$(text code <"$WORLD/invite.json")" &
 bob=$!
 # An entry that her short run has left would be found at once; then he knocks in vain instead.
 until_true "Bob looks" grep -qs 'still looking\|knocking at' "$WORLD/bob.log"
