@@ -42,7 +42,7 @@ fn the_advice_before_a_password_fits_a_narrow_terminal() {
 
     // The terminal itself would break the last word of the advice after its fourth letter.
     assert!(bob.screen.has("escrow.") && !bob.screen.has("turned on escr"));
-    assert!(bob.screen.has("CALOTYPE_CENTRAL_DIR"));
+    assert!(bob.screen.has("/approveDevice") && bob.screen.has("/recover"));
 }
 
 #[test]

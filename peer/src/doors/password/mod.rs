@@ -86,7 +86,8 @@ pub(crate) fn complete_typed_task(
         // The login may still work, if the central server keeps the account's key.
         Err(failure) if failure.code == Code::Exists && is_login => {
             print_folded(&format!("{}, but not in this home.", failure.message));
-            print_folded(&format!("Press Ctrl-C and {}.", ui.spell_offers(&failure.hint)));
+            let ways = Login::account_is_elsewhere(&name).hint;
+            print_folded(&format!("If it is yours, press Ctrl-C and {}.", ui.spell_offers(&ways)));
             print_folded("The password alone is enough only if you have turned on escrow.");
         }
         Err(failure) if matches!(failure.code, Code::Exists | Code::Unreachable) => {
