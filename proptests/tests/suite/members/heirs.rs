@@ -163,6 +163,7 @@ impl Line {
             Step::Continue { at, without, is_alone } => self.continue_album(at, without, is_alone)?,
             Step::Admit { at, guest, inviter } => self.admit(at, guest, inviter)?,
             Step::Quit(at) => self.quit(at),
+            Step::RestoreCentral => self.listed.clear(),
             _ => unreachable!("`family` plays {step}"),
         }
 
@@ -237,7 +238,10 @@ impl Line {
     }
 
     fn quit(&mut self, at: PeerIndex) {
-        let Some(place) = self.in_use(at).filter(|place| self.albums[*place].owner != self.user(at)) else {
+        // A quitter does nothing more here, also on their other computer, which may own a later album.
+        let owns_none_from =
+            |place: &usize| self.albums[*place..].iter().all(|album| album.owner != self.user(at));
+        let Some(place) = self.in_use(at).filter(owns_none_from) else {
             return;
         };
 

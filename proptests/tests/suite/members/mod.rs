@@ -167,7 +167,7 @@ fn the_promises_about_members_hold_in_stories_and_generated_histories() {
 }
 
 /// Each needs one clause of the rule about forerunners.
-const HAND_OVER_STORIES: [&str; 23] = [
+const HAND_OVER_STORIES: [&str; 24] = [
     // A removal beside the hand-over holds for whoever has typed it, or has heard of it.
     "laptop names bob; meet laptop bob; meet; bob continues; carol removes dave; meet bob carol",
     "laptop names bob; meet laptop bob; meet; bob continues; carol photo; carol removes dave; carol visits; bob visits",
@@ -207,8 +207,10 @@ const HAND_OVER_STORIES: [&str; 23] = [
     "laptop names bob; meet laptop bob; bob continues; meet laptop desktop bob; bob names laptop; meet; laptop continues alone; desktop continues alone",
     // Carol has missed the hand-over, removes Dave and lets him in again.
     "laptop names bob; meet laptop bob; meet; bob continues; carol photo; carol removes dave; carol adds dave; carol visits; bob visits",
-    // The heir lets Dave in again, and Carol meets only him.
-    "laptop removes dave; laptop names bob; meet laptop bob carol; meet; bob continues; bob adds dave; meet bob dave; meet; bob visits; carol visits; meet carol dave",
+    // The heir lets Dave in again. Carol gets the successor from a newcomer, who lacks the heir's offer.
+    "laptop removes dave; laptop names bob; meet laptop bob carol; meet; bob continues; bob adds dave; bob adds eve; meet bob eve; meet; bob visits; carol visits; meet carol eve",
+    // The central has lost its list, after the second computer has heard of the successor.
+    "laptop names bob; meet laptop bob; bob continues; meet laptop desktop bob; bob names laptop; meet; laptop continues; laptop visits; desktop visits; central restore; desktop continues",
 ];
 
 #[test]
