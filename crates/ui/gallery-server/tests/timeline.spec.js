@@ -252,7 +252,7 @@ test("each day begins a full row, and the menu for chosen photos is short @phone
   await shot(page, "timeline-days");
   await press(page, "Choose all of Fri, 12 Jul");
   await press(page, "More for the chosen photos");
-  await expect(page.getByRole("menuitem")).toHaveCount(5);
+  await expect(page.getByRole("menuitem")).toHaveCount(6);
   await expect(page.getByRole("menuitem", { name: "Share…" })).toBeVisible();
   await page.getByRole("menuitem", { name: "Change…" }).tap();
   await page.getByRole("menuitem", { name: "Turn left" }).tap();

@@ -219,6 +219,15 @@ impl Library {
             };
             gone_count += usize::from(albums.is_empty());
 
+            // Photos would go on showing the stars that a photo has left in another album.
+            for album in (0..ALBUMS.len()).filter(|_| kind == "rate" && list.is_none() && in_sight.is_some())
+            {
+                let left = model.0[photo][album].as_mut().filter(|entry| entry.removed.is_some());
+                if left.is_some_and(|entry| entry.stars.take().is_some()) {
+                    changed.push((photo, album));
+                }
+            }
+
             let seen = in_sight.unwrap_or_default();
             for album in albums {
                 // An album is passed over if it has the place, and Photos shows that one.
@@ -326,6 +335,9 @@ impl Library {
             std::fs::write(&database, &database_before).unwrap();
             std::fs::write(&log, &whole_log[..end]).unwrap();
             let _ = std::fs::remove_file(&log_index);
+
+            // A look at a later cut may have left a checkpoint, which no crash would find.
+            let _ = std::fs::remove_dir_all(world.path("alice/checkpoints"));
         };
 
         let ends = ends_of_commits(&whole_log);

@@ -190,14 +190,16 @@ impl Wish<'_> {
             parts.push(Part { purpose: Purpose::Refusal, ..self.part(album, Some(views))? });
         }
 
-        if self.is_photos && matches!(self.command, "rate" | "take-heart-back") {
-            parts.extend(self.stars_left_behind(chosen));
-        }
-
         let is_gone = |image: &&PageImage| match self.reach {
             Reach::Trash => !found.contains(&image.hash),
             _ => Photo::among(&self.list, image.hash.0).holders().next().is_none(),
         };
+        if self.is_photos && matches!(self.command, "rate" | "take-heart-back") {
+            // A photo that is in no album is reported as not rated, so it has to keep its stars.
+            let present: Vec<PageImage> = chosen.iter().filter(|image| !is_gone(image)).cloned().collect();
+            parts.extend(self.stars_left_behind(&present));
+        }
+
         let place = if self.reach == Reach::Trash { "trash" } else { "album" };
         let gone: Vec<&PageImage> = chosen.iter().filter(is_gone).collect();
         for image in &gone {
