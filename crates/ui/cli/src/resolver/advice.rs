@@ -257,6 +257,14 @@ impl Adviser<'_> {
         }
         let flags = [flag_with_value(flag, meaning.name())];
 
+        // Only a pattern of images can take the place of the word that has become the flag's value.
+        let mut positionals = self.line.parser.get_positionals().filter_map(clap::Arg::get_num_args);
+        if !self.grammar.takes(Thing::Image)
+            && positionals.any(|count| count.min_values() > rest.len().max(1))
+        {
+            return None;
+        }
+
         if flag == "album"
             && let Some(arguments) = self.arguments_for_other_album(rest)
         {
