@@ -211,7 +211,7 @@ pub struct FailedFile {
     pub message: String,
     pub hint: String,
     #[serde(default, skip_serializing_if = "Option::is_none")]
-    pub cause: Option<Cause>,
+    pub cause: Option<Box<Cause>>,
 }
 
 /// The message does not name the file, as the path is shown beside it.
@@ -221,7 +221,7 @@ pub fn failed_file(path: &Path, code: Code, message: String, hint: &str) -> Fail
 
 /// As [`failed_file`], with the cause of the failure.
 pub fn file_failure(path: &Path, failure: Failure) -> FailedFile {
-    let cause = failure.cause().cloned();
+    let cause = failure.cause().cloned().map(Box::new);
     FailedFile { cause, ..failed_file(path, failure.code, failure.message, &failure.hint) }
 }
 

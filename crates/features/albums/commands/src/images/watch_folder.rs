@@ -205,7 +205,7 @@ async fn with_present_names(node: &Handle, album: AlbumId, added: &[ImageEntry])
 pub fn is_fault_of_file(failed: &FailedFile) -> bool {
     match failed.code {
         Code::NotAnImage | Code::Damaged | Code::Partial | Code::Usage => true,
-        Code::TooLarge => failed.cause != Some(Cause::OutOfTime),
+        Code::TooLarge => failed.cause.as_deref() != Some(&Cause::OutOfTime),
         _ => false,
     }
 }
@@ -268,7 +268,10 @@ mod tests {
             failed("/full.jpg", Code::DiskFull),
             failed("/unread.jpg", Code::Internal),
             failed("/away.jpg", Code::NotFound),
-            FailedFile { cause: out_of_time.cause().cloned(), ..failed("/slow.jpg", out_of_time.code) },
+            FailedFile {
+                cause: out_of_time.cause().cloned().map(Box::new),
+                ..failed("/slow.jpg", out_of_time.code)
+            },
         ];
         let files =
             failed_files.iter().map(|failed| file(&failed.path)).chain([file("/added.jpg")]).collect();

@@ -249,7 +249,7 @@ fn outcome_of(path: &str, report: &AddedImages, hashes: &BTreeMap<String, Hex<Bl
         return match failed.code {
             // A visitor can send a file that always takes too long. Only with this code do the tries get rarer, and end with the
             // file being set aside.
-            _ if failed.cause == Some(Cause::OutOfTime) => {
+            _ if failed.cause.as_deref() == Some(&Cause::OutOfTime) => {
                 Err(Failure::new(Code::Internal, failed.message.clone(), failed.hint.clone()))
             }
             _ if !is_fault_of_file(failed) => {

@@ -149,7 +149,7 @@ impl Sources {
         let found = self.reader.take();
         self.leave_out_sidecars(&found.sidecars, &mut outcomes, report);
         let is_withheld = |outcome: &mut Result<_, album_import::FailedFile>| {
-            outcome.as_ref().is_err_and(|it| it.cause == Some(Cause::HiddenInLibrary))
+            outcome.as_ref().is_err_and(|it| it.cause.as_deref() == Some(&Cause::HiddenInLibrary))
         };
         for failed in outcomes.extract_if(.., is_withheld).filter_map(Result::err) {
             report.passed_over.entry(failed.message).or_default().push(failed.path);
