@@ -229,7 +229,7 @@ fn undo_at_the_prompt_takes_back_its_last_change_in_any_album() {
         ("/addImage a.bmp new.bmp", "Next: /getImages"),
         ("/deleteAlbum old", "takes the deletion back; /quitAlbum --album old"),
         ("/undo", "undid in old: deleted the album"),
-        ("/renameAlbum --album old older", "/undo --album older"),
+        ("/renameAlbum -v --album old older", "/undo --album older"),
         ("/rateImage a.bmp 3", "rated a.bmp"),
         ("/describeAlbum --album older --clear", "nothing changed"),
         ("/say --album older oops", "oops"),

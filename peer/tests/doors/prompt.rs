@@ -119,7 +119,8 @@ fn whatever_happens_the_prompt_stays() {
     alice.does("/removeImage 'harbour at night.jpg'", "removed harbour at night.jpg");
     alice.tab("/rateImage h", "/rateImage h");
     alice.tab("/restore h", "/restore 'harbour at night.jpg'");
-    alice.does("/undo", "harbour at night.jpg");
+    alice.does("/undo", "does it again");
+    alice.line("");
     alice.types("/removeUser bbo\r");
     alice.line("/removeUser bob");
     alice.types("\x15");

@@ -46,8 +46,8 @@ fn shown_words(world: &World) -> String {
     let run = world.home("alice").run(&["recovery-words", "--password-file", "pw"], "");
     let text = run.out + &run.err;
     let lines = text.lines().skip_while(|line| !line.starts_with("These 24 words"));
-    let lines: Vec<&str> = lines.take(7).collect();
-    assert!(lines[6].contains("24 "), "{text}");
+    let lines: Vec<&str> = lines.take(6).collect();
+    assert!(lines[5].contains("24 "), "{text}");
     lines.join("\n")
 }
 
@@ -56,7 +56,7 @@ fn secrets_reach_neither_the_chat_nor_the_history() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);
     let shown = shown_words(&world);
-    let rows: Vec<&str> = shown.lines().skip(3).collect();
+    let rows: Vec<&str> = shown.lines().skip(2).collect();
     let words: Vec<&str> = rows.iter().flat_map(|row| row.split_whitespace().skip(1).step_by(2)).collect();
     let mut alice = alice_at_prompt(&world);
 

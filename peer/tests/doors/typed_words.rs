@@ -40,6 +40,7 @@ const LINES: &[(&str, &str)] = &[
     ("rate-image {} 4", IMAGE),
     ("turn {} 180", IMAGE),
     ("preview {} sepia", IMAGE),
+    ("filters {}", IMAGE),
     ("filter {} sepia", IMAGE),
     ("save {} saved/ --force", IMAGE),
     ("rename-image {} 'photo (1)'", IMAGE),

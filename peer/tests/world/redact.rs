@@ -115,6 +115,10 @@ fn vary(value: &mut Value) {
     if value["kind"] == "note" && ["chapter", "intro", "rank"].iter().any(|field| value["field"] == *field) {
         value["key"] = "…".into();
     }
+    // The number of a code is random.
+    if value["number"].is_number() && value.get("role").is_some() {
+        value["number"] = "…".into();
+    }
     // A new vault is being filled while it is shown.
     if let Some(Value::Object(vault)) = value.get_mut("vault") {
         vault.values_mut().for_each(|it| *it = "…".into());

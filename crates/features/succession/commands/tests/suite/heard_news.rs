@@ -339,7 +339,9 @@ fn the_link_of_a_curator_reads_nothing_new_where_his_demotion_has_been_heard() {
     wait_for("the demotion", || (!carol.ok(&["members"]).contains("curator")).then_some(()));
     add_photo(&world, &carol, "lake.bmp", 2);
     carol.run(&["sync", "--timeout", "10s"], "");
-    assert!(carol.ok(&["holders", "lake.bmp"]).contains("stick"));
+    wait_for("the photo in the vault", || {
+        carol.json(&["holders", "lake.bmp"])["images"][0]["vaults"].get(0).cloned()
+    });
 
     let dave = world.home("dave");
     dave.run(&["join", link.trim(), "--user", "dave", "--password-file", "pw", "--vault", "stick"], "");
