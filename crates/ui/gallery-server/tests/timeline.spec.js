@@ -311,7 +311,7 @@ test("what others add moves nothing on the screen, and is new until seen @deskto
   await expect(next.getByText(/new since your last visit/)).toBeHidden();
 });
 
-test("a date may be only a decade, and its dialog does not make a day of it", async ({ page, open, alice, newAlbum }) => {
+test("a date may be only a decade, and its dialog does not make a day of it @desktop", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: DAYS.slice(0, 1) });
   await open(alice, `#/album/${album.id}`);
   const rough = page.getByLabel("Or only roughly");
