@@ -120,7 +120,7 @@ async fn make_code(node: &Handle, password: Secret) -> Result<DeviceCode> {
     let boxes = vec![SealedBox { device: account.certificate.device, sealed: Bytes(Vec::new()) }];
     let ttl_ms = u64::try_from(CODE_TTL.as_millis()).unwrap_or(u64::MAX);
     let no_album = None;
-    let wished_number = Some(invite_words::draw_local_number());
+    let wished_number = crate::people::invite::local_number(access.network.as_ref());
     let opened = client.mailbox_open(wished_number, MailboxKind::Device, no_album, boxes, ttl_ms).await;
     let number = opened.map_err(central::client_failure)?;
     let code = SpokenCode::new(number, &invite_words::make_words(&rand::rngs::OsRng.r#gen()));

@@ -177,9 +177,8 @@ impl Command for Invite {
         let devices = devices.into_iter().map(|peer| peer.cert).collect();
         let seal = move |node: &mut Node| seal_invite(node, album, role, self.uses, devices);
         let SealedInvite { boxes, mut own_code, album_name } = call.node.with(seal).await??;
-        let wished_number =
-            internet_number.unwrap_or_else(node::invitations::invite_words::draw_local_number);
-        let opening = client.mailbox_open_for_at(Some(wished_number), self.uses, album, boxes, CODE_TTL_MS);
+        let wished_number = internet_number.or_else(|| local_number(access.network.as_ref()));
+        let opening = client.mailbox_open_for_at(wished_number, self.uses, album, boxes, CODE_TTL_MS);
         own_code.number = opening.await.map_err(central::client_failure)?.number;
         if let Some(network) = &mut access.network {
             let internet = node::discovery::internet::check_since(call.node, dht_asked_at).await;
@@ -245,6 +244,13 @@ fn seal_invite(
     });
 
     Ok(SealedInvite { boxes: boxes.collect(), own_code, album_name: album.name().to_owned() })
+}
+
+/// The number to ask for, if guests look for the code among the central servers of a local network. Otherwise there is only one
+/// central, whose own numbers are shorter.
+pub(crate) fn local_number(network: Option<&Network>) -> Option<u32> {
+    let is_in_lan = network.is_some_and(|network| network.closed.is_none());
+    is_in_lan.then(node::invitations::invite_words::draw_local_number)
 }
 
 /// Devices that may answer, in the order in which they are asked: this one, then the owner's, then the curators'.
