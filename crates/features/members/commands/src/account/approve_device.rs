@@ -120,7 +120,7 @@ async fn make_code(node: &Handle, password: Secret) -> Result<DeviceCode> {
     let boxes = vec![SealedBox { device: account.certificate.device, sealed: Bytes(Vec::new()) }];
     let ttl_ms = u64::try_from(CODE_TTL.as_millis()).unwrap_or(u64::MAX);
     let no_album = None;
-    let wished_number = crate::people::invite::local_number(access.network.as_ref());
+    let wished_number = local_number(access.network.as_ref());
     let opened = client.mailbox_open(wished_number, MailboxKind::Device, no_album, boxes, ttl_ms).await;
     let number = opened.map_err(central::client_failure)?;
     let code = SpokenCode::new(number, &invite_words::make_words(&rand::rngs::OsRng.r#gen()));
@@ -214,6 +214,13 @@ impl Command for Approval {
             )),
         }
     }
+}
+
+/// The number to ask for, if guests look for the code among the central servers of a local network. Otherwise there is only one
+/// central, whose own numbers are shorter.
+pub(crate) fn local_number(network: Option<&Network>) -> Option<u32> {
+    let is_in_lan = network.is_some_and(|network| network.closed.is_none());
+    is_in_lan.then(invite_words::draw_local_number)
 }
 
 impl Show for DeviceCode {

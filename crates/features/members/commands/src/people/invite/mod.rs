@@ -9,6 +9,7 @@
 
 mod direct;
 
+use crate::account::approve_device::local_number;
 use ::central::proto::{Bytes, MailboxState, SealedBox};
 use crdt::keys::Certificate;
 use engine::role_needed_to_give;
@@ -244,13 +245,6 @@ fn seal_invite(
     });
 
     Ok(SealedInvite { boxes: boxes.collect(), own_code, album_name: album.name().to_owned() })
-}
-
-/// The number to ask for, if guests look for the code among the central servers of a local network. Otherwise there is only one
-/// central, whose own numbers are shorter.
-pub(crate) fn local_number(network: Option<&Network>) -> Option<u32> {
-    let is_in_lan = network.is_some_and(|network| network.closed.is_none());
-    is_in_lan.then(node::invitations::invite_words::draw_local_number)
 }
 
 /// Devices that may answer, in the order in which they are asked: this one, then the owner's, then the curators'.
