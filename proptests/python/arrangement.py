@@ -37,7 +37,7 @@ def chapters(live: set[Fact]) -> list[list[str]]:
     titles, ranks = values(live, "chapter"), values(live, "rank")
     by_title: dict[str, list[str]] = {}
 
-    for chapter in sorted(titles, key=lambda chapter: bytes.fromhex(ranks.get(chapter, "") + chapter)):
+    for chapter in sorted(titles, key=lambda chapter: ranks.get(chapter, "") + chapter):
         by_title.setdefault(titles[chapter].lower(), []).append(chapter)
     return list(by_title.values())
 
