@@ -28,7 +28,7 @@ fn losers(peer: &Peer) -> Vec<crdt::id::UserId> {
 #[test]
 pub(crate) fn photos_that_nobody_has_moved_stand_by_date_and_then_as_in_a_file_manager() {
     let mut all = members_with("a");
-    let names = ["scan 10", "Scan 9", "scan 009b", "B", "late", "early"];
+    let names = ["scan 10", "scan 9", "Scan 009b", "B", "late", "early"];
     let photos: Vec<Fact> =
         names.iter().zip([0, 0, 0, 0, 9, 9]).map(|(name, day)| photo(name, day)).collect();
     all[1].write(&photos, &[]);
@@ -39,7 +39,7 @@ pub(crate) fn photos_that_nobody_has_moved_stand_by_date_and_then_as_in_a_file_m
         &mut all[1],
         vec![Note::of_file(blob("early"), Field::Taken, Some("2024-06-01T00:00:00".into()), AT)],
     );
-    assert_eq!(sections(&all[1].album)[1].1, ["early", "a", "late", "B", "Scan 9", "scan 009b", "scan 10"]);
+    assert_eq!(sections(&all[1].album)[1].1, ["early", "a", "late", "B", "scan 9", "Scan 009b", "scan 10"]);
 }
 
 #[test]
