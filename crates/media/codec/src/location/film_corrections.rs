@@ -9,7 +9,9 @@ use std::ops::Range;
 
 use containers::boxes::{IsoBox, boxes, boxes_in, boxes_in_meta, find_box, find_in, make_box};
 use containers::{Part, Pieces, Source as _};
+use jiff::ZonedDateTime;
 use jiff::civil::DateTime;
+use jiff::tz::TimeZone;
 
 use super::film::{BUDGET, Dates, Fill, FilmChanges, FilmNotes};
 use super::film_tracks::has_pictures_or_sound;
@@ -18,6 +20,8 @@ use super::film_tracks::has_pictures_or_sound;
 const NO_LANGUAGE: [u8; 2] = [0x55, 0xc4];
 /// Most tracks whose headers are corrected.
 const TRACKS_MAX: usize = 64;
+/// Seconds from 1904, where the headers start to count, to 1970.
+const SECONDS_UNTIL_1970: i64 = 2_082_844_800;
 
 /// What a film is to say. The default changes nothing.
 #[derive(Debug, Clone, Default, PartialEq)]
@@ -26,6 +30,8 @@ pub struct FilmCorrections {
     pub turn: u16,
     /// `YYYY-MM-DDTHH:MM:SS` by the camera's clock, or less if no more is known.
     pub taken: Option<String>,
+    /// The zone of that clock, since the headers are in UTC. Without one they get the clock's time, as from a camera that knows no zone.
+    pub zone: Option<TimeZone>,
     /// Latitude and longitude.
     pub place: Option<(f64, f64)>,
 }
@@ -46,12 +52,17 @@ impl FilmCorrections {
         let dates = if self.taken.is_some() { Dates::Dropped } else { Dates::Kept };
         let changes = notes.map(|notes| FilmChanges::sift(&film, notes, dates)).unwrap_or_default();
 
-        let corrected = self.correct(&film, changes);
+        let corrected = self.correct(&film, changes, notes == Some(FilmNotes::None));
         film.finish()?;
         corrected.ok_or_else(|| ErrorKind::Unsupported.into())
     }
 
-    fn correct(&self, film: &Pieces<'_>, mut changes: FilmChanges) -> Option<CorrectedFilm> {
+    fn correct(
+        &self,
+        film: &Pieces<'_>,
+        mut changes: FilmChanges,
+        hides_zone: bool,
+    ) -> Option<CorrectedFilm> {
         if *self == Self::default() {
             return Some(CorrectedFilm { changes, new_end: None });
         }
@@ -60,7 +71,7 @@ impl FilmCorrections {
         changes.overwrite(self.header_fills(film, index.body.clone())?);
 
         // The index of a film in fragments has to stay in front. Its date is then only that in its headers.
-        let notes = self.notes();
+        let notes = self.notes(hides_zone);
         let is_in_fragments = find_in(film, index.body.clone(), b"mvex").is_some();
         if notes.is_empty() || (is_in_fragments && self.place.is_none()) {
             return Some(CorrectedFilm { changes, new_end: None });
@@ -95,17 +106,36 @@ impl FilmCorrections {
 
     /// Each header begins with the times of making and of the last change. They have 8 bytes from its version 1 on.
     fn time_fills(&self, film: &Pieces<'_>, header: Range<u64>) -> Option<Vec<Fill>> {
-        let Some(taken) = &self.taken else { return Some(Vec::new()) };
+        if self.taken.is_none() {
+            return Some(Vec::new());
+        }
 
-        // The album knows no zone, so they get the local time, as many cameras write it. Readers mistake a year before 1970. 0 means unknown.
-        let time = taken.parse::<DateTime>().ok().filter(|time| time.year() >= 1970);
+        // 0 means unknown.
         let since_1904 =
-            time.map(|time| time.duration_since(jiff::civil::date(1904, 1, 1).at(0, 0, 0, 0)).as_secs());
-        let seconds = since_1904.and_then(|seconds| u32::try_from(seconds).ok()).unwrap_or(0).cast_signed();
+            self.time_for_headers().map_or(0, |time| time.timestamp().as_second() + SECONDS_UNTIL_1970);
+        let seconds = (since_1904 as u32).cast_signed();
 
         let is_long = film.number_at(header.start, 1)? > 0;
         let numbers: &[i32] = if is_long { &[0, seconds, 0, seconds] } else { &[seconds, seconds] };
         fills_with(header.start + 4..header.end, numbers)
+    }
+
+    /// `None` if the headers cannot hold the date: it is rough, or after 2040, or before 1970, which readers mistake.
+    fn time_for_headers(&self) -> Option<ZonedDateTime> {
+        let clock: DateTime = self.taken.as_deref()?.parse().ok()?;
+        let time = clock.to_zoned_datetime(self.zone.clone().unwrap_or(TimeZone::UTC)).ok()?;
+
+        let held = 0..=i64::from(u32::MAX) - SECONDS_UNTIL_1970;
+        held.contains(&time.timestamp().as_second()).then_some(time)
+    }
+
+    /// The date by the camera's clock. Beside headers that differ from it, it tells the zone, even if it does not state it.
+    fn date_note(&self, hides_zone: bool) -> Option<String> {
+        match self.time_for_headers().filter(|time| time.offset().seconds() != 0) {
+            Some(_) if hides_zone => None,
+            Some(time) => Some(time.strftime("%Y-%m-%dT%H:%M:%S%z").to_string()),
+            None => self.taken.clone(),
+        }
     }
 
     /// A track's header ends with a matrix of nine numbers, and then its width and height. All that matter here count in 65,536ths.
@@ -131,9 +161,9 @@ impl FilmCorrections {
     }
 
     /// The boxes for `udta`, as QuickTime defines them and Android writes them.
-    fn notes(&self) -> Vec<u8> {
+    fn notes(&self, hides_zone: bool) -> Vec<u8> {
         let place = self.place.map(|(latitude, longitude)| format!("{latitude:+09.5}{longitude:+010.5}/"));
-        let texts = [(b"\xa9day", self.taken.clone()), (b"\xa9xyz", place)];
+        let texts = [(b"\xa9day", self.date_note(hides_zone)), (b"\xa9xyz", place)];
 
         let note = |(kind, text): (&[u8; 4], Option<String>)| {
             let text = text?;

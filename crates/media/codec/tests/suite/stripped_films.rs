@@ -2,8 +2,9 @@
 
 use std::io::{Cursor, Read as _};
 
-use codec::{FilmChanges, FilmNotes, probe_undecoded};
-use containers::boxes::make_box;
+use codec::{FilmChanges, FilmCorrections, FilmNotes, probe_undecoded};
+use containers::boxes::{find_box, make_box};
+use jiff::tz::{Offset, TimeZone};
 
 use crate::common::sample;
 
@@ -113,6 +114,38 @@ fn others_get_no_time_zone_and_no_note_but_a_date() {
     };
     assert_eq!(kept(FilmNotes::Own), [true, true, true, true, false, false]);
     assert_eq!(kept(FilmNotes::None), [false, false, true, false, false, false]);
+}
+
+#[test]
+fn a_new_date_is_utc_in_the_header_and_tells_others_no_zone() {
+    let nepal = || Some(TimeZone::fixed(Offset::from_seconds(345 * 60).unwrap()));
+    let (clock, old) = ("1984-08-17T15:00:00", "1965-08-17T15:00:00");
+    // The header's time, in seconds since 1904, if the clock's were UTC.
+    let unzoned: u32 = 461_602_800 + 2_082_844_800;
+    let cases = [
+        (clock, nepal(), FilmNotes::Own, unzoned - 345 * 60, Some("1984-08-17T15:00:00+0545")),
+        (clock, nepal(), FilmNotes::None, unzoned - 345 * 60, None),
+        (clock, None, FilmNotes::None, unzoned, Some(clock)),
+        (old, nepal(), FilmNotes::None, 0, Some(old)),
+        ("1984", nepal(), FilmNotes::Own, 0, Some("1984")),
+    ];
+
+    for (taken, zone, notes, in_header, in_note) in cases {
+        let mut film = sample("h264-rotated.mp4");
+        let corrections =
+            FilmCorrections { taken: Some(taken.to_owned()), zone, ..FilmCorrections::default() };
+        let corrected = corrections.find(Cursor::new(&film), Some(notes)).unwrap();
+        corrected.changes.apply_to(0, &mut film);
+        if let Some((position, end)) = corrected.new_end {
+            film.truncate(position as usize);
+            film.extend(end);
+        }
+
+        let index = find_box(&film, b"moov").unwrap();
+        assert_eq!(find_box(index, b"mvhd").unwrap()[4..8], in_header.to_be_bytes(), "{taken} {notes:?}");
+        let note = containers::quicktime::named_text(index, b"\xa9day");
+        assert_eq!(note, in_note.map(str::as_bytes), "{taken} {notes:?}");
+    }
 }
 
 #[test]

@@ -31,6 +31,8 @@ pub struct FilmFacts {
     /// These two are present if a member has set them.
     taken: Option<String>,
     place: Option<(f64, f64)>,
+    /// The date that the file came into the album with. It may tell the zone of a new one.
+    added_as: Option<String>,
     is_film: bool,
     /// Whether it is an MP4 or a MOV. Any other video is corrected only if it is copied anyway.
     is_correctable: bool,
@@ -52,6 +54,7 @@ impl FilmFacts {
             turn: if is_correctable { turn } else { 0 },
             taken: corrected(Field::Taken).and_then(|photo| photo.taken()).as_deref().map(RoughDate::told),
             place: corrected(Field::Place).and_then(|photo| photo.place()),
+            added_as: film.taken.clone(),
             is_film: kind.is_some_and(UndecodedMedia::is_film),
             is_correctable,
         }
@@ -122,7 +125,7 @@ impl SentFilm {
 
         let film = File::open(stored).map_err(unreadable)?;
         let stored_len = film.metadata().map_err(unreadable)?.len();
-        let CorrectedFilm { changes, new_end } = correct(&film, purpose, facts)?;
+        let CorrectedFilm { changes, new_end } = correct(stored, &film, purpose, facts)?;
         if changes.is_empty() && new_end.is_none() {
             return Ok(None);
         }
@@ -200,14 +203,17 @@ fn copy_streams(stored: &Path, kind: UndecodedMedia, facts: &FilmFacts) -> Resul
 }
 
 /// The changes to an MP4 or a MOV.
-fn correct(film: &File, purpose: ExportPurpose, facts: &FilmFacts) -> Result<CorrectedFilm> {
+fn correct(stored: &Path, film: &File, purpose: ExportPurpose, facts: &FilmFacts) -> Result<CorrectedFilm> {
     // The old date and place can only go together with all other notes that are not listed. So a place that is to stay is written again.
     let loses_notes = !purpose.keeps_place() || facts.taken.is_some() || facts.place.is_some();
     let notes: Option<FilmNotes> = loses_notes.then(|| purpose.notes_of(film, &facts.words));
     let place =
         (loses_notes && purpose.keeps_place()).then(|| facts.place.or_else(|| read_place(film))).flatten();
 
-    let corrections = FilmCorrections { turn: facts.turn, taken: facts.taken.clone(), place };
+    let zone_of_film = || video::FilmOrigin::read(stored).zone(facts.added_as.as_deref());
+    let zone = facts.taken.is_some().then(zone_of_film).flatten();
+
+    let corrections = FilmCorrections { turn: facts.turn, taken: facts.taken.clone(), zone, place };
     let corrected = corrections.find(film, notes).map_err(|error| match error.kind() {
         ErrorKind::Unsupported => {
             let why = "calotype cannot write the turn, the date or the place into this video";

@@ -186,9 +186,15 @@ fn each_mp4_and_mov_leaves_as_the_album_shows_it_when_read_back() {
             let probed =
                 run(&world, "ffprobe", &format!("-v error -show_entries format_tags -of json {path}"));
             let tags = &serde_json::from_slice::<Value>(&probed).unwrap()["format"]["tags"];
+            // One video states its zone. The others have only UTC, and so are in this computer's zone, which is UTC.
+            let (date, utc) = match (name, folder) {
+                ("hevc-rotated.mov", "small") => (None, "09:15:00"),
+                ("hevc-rotated.mov", _) => (Some("1984-08-17T15:00:00+0545"), "09:15:00"),
+                _ => (Some("1984-08-17T15:00:00"), "15:00:00"),
+            };
             assert_eq!(
                 (&tags["date"], &tags["creation_time"]),
-                (&json!("1984-08-17T15:00:00"), &json!("1984-08-17T15:00:00.000000Z")),
+                (&json!(date), &json!(format!("1984-08-17T{utc}.000000Z"))),
                 "{path}"
             );
             assert_eq!(tags["location"], json!(has_place.then_some("+46.50000-007.25000/")), "{path}");
@@ -197,10 +203,8 @@ fn each_mp4_and_mov_leaves_as_the_album_shows_it_when_read_back() {
                 assert_eq!(frames(&world, &path, "null"), turned, "{path}");
                 let all = String::from_utf8(run(&world, "exiftool", &format!("-a -n -QuickTime:all {path}")))
                     .unwrap();
-                assert!(
-                    all.contains("1984:08:17 15:00:00") && !all.contains("2024:") && !all.contains("11.11"),
-                    "{all}"
-                );
+                assert!(all.contains(&format!("1984:08:17 {utc}")), "{all}");
+                assert!(!all.contains("2024:") && !all.contains("11.11"), "{all}");
             }
         }
     }
