@@ -7,10 +7,11 @@
 //! | the *permit*, without which the link has to end | the link's id | whoever ends the link |
 //! | the *open note*, which says that it can still be opened | the id, `open`, and its terms | the link's computer, once that is untrue |
 //!
-//! So a link that has lost its permit is *ending*, and nobody calls it ended until its own computer does. The link of an earlier
-//! release has only a permit.
+//! So a link that has lost its permit is *ending*, and nobody calls it ended until its own computer does, or a curator
+//! does for a viewer. The link of an earlier release has only a permit.
 
 use crdt::note::{Field, Note, NoteView};
+use engine::Standing;
 
 use super::audience::{GUESTS_GET, TVS_GET, VISITORS_GET};
 use super::{AlbumAudience, time_text};
@@ -314,14 +315,42 @@ pub async fn retract(node: &Handle, album: Hex<AlbumId>, id: String, retraction:
     wait_until_stored(node.with(write).await??).await
 }
 
-/// Takes the permits from the links of a member who may no longer have any. Otherwise a higher role would open them again.
-pub async fn end_links_of(node: &Handle, album: AlbumId, maker: UserId) -> Result<()> {
+/// Takes the permits from the links of a member who may no longer have any, or with `None` from those of all members. Otherwise a
+/// higher role, or the undo of a deletion, would open them again.
+pub async fn end_links_of(node: &Handle, album: AlbumId, maker: Option<UserId>) -> Result<()> {
     let write = move |node: &mut Node| {
-        let notes = album_here(node, album)?.publications();
-        let permits = notes.iter().filter(|view| view.user == maker && is_permit(&view.note.key));
-        edit_by(node, Origin::Background, album, Vec::new(), permits.map(|view| view.id).collect())
+        let mut permits = album_here(node, album)?.publications();
+        permits.retain(|view| is_permit(&view.note.key) && maker.is_none_or(|maker| maker == view.user));
+        edit_by(node, Origin::Background, album, Vec::new(), permits.iter().map(|view| view.id).collect())
     };
     wait_until_stored(node.with(write).await??).await
+}
+
+/// A viewer cannot write that a guest link or a TV has ended. But its computer refuses all guests once it knows of that role. So a
+/// curator writes it, as soon as that computer is seen to have the same copy of the album.
+pub(super) fn confirm_for_viewers(node: &mut Node, id: AlbumId) -> Result<()> {
+    let album = album_here(node, id)?;
+    #[expect(clippy::disallowed_methods, reason = "the link's computer is known to have only this copy")]
+    let may_share = |user: &UserId| album.may(user, Role::Contributor);
+
+    let mut notes = album.publications();
+    notes.retain(|view| view.note.value.as_deref() == Some(GUEST_PLACE) && !may_share(&view.user));
+    if notes.is_empty() || node.my_role(album) < Role::Curator {
+        return Ok(());
+    }
+
+    let (actors, standings) = (album.actor_views(), node.engine.standing(&id));
+    let standing_of = |view: &NoteView| {
+        let writer = actors.iter().find(|writer| writer.actor == view.id.actor)?;
+        standings.iter().find(|(device, _)| *device == writer.device).map(|(_, standing)| *standing)
+    };
+    if notes.iter().any(|view| standing_of(view) == Some(Standing::Unsure)) {
+        let now = node.now();
+        node.engine.compare(now, id);
+    }
+
+    notes.retain(|view| standing_of(view) == Some(Standing::Equal));
+    edit_by(node, Origin::Background, id, Vec::new(), notes.iter().map(|view| view.id).collect()).map(drop)
 }
 
 /// Whether the album still lets this link of this user be open.

@@ -2,7 +2,7 @@
 //! the members of each link that has ended (`announcements.rs`). It also answers the user's computers that wait to hear
 //! who sees an album (`phone_notes.rs`).
 
-use super::announcements::{Retraction, has_permit, retract};
+use super::announcements::{Retraction, confirm_for_viewers, has_permit, retract};
 use super::shared_album::shared_album;
 use super::{GalleryFolder, Guest, change_record, tv_announcing};
 use crate::prelude::*;
@@ -14,6 +14,15 @@ pub async fn catch_up(node: &Handle, folder: &GalleryFolder) -> Result<()> {
 
     // This comes after the TVs, because the answer says that the album tells of all who see it through this computer.
     super::phone_notes::answer_other_computers(node).await?;
+
+    let confirm = |node: &mut Node| {
+        let albums: Vec<AlbumId> = node.engine.albums().map(Album::id).collect();
+        for album in albums {
+            // An album that cannot be written must not keep the links below from ending.
+            let _ = confirm_for_viewers(node, album);
+        }
+    };
+    node.with(confirm).await?;
 
     let mut guests = record.guests;
     guests.retain(|guest| guest.announced_in.is_some());

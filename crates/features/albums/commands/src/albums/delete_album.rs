@@ -6,6 +6,7 @@ use crdt::note::{Field, YES};
 
 use super::about::{AlbumPart, ChangedAlbum, change_album, set_note};
 use super::only_here::OnlyHere;
+use commands_core::entrances::announcements::end_links_of;
 use commands_core::prelude::*;
 
 /// End an album that you own, for all members
@@ -56,6 +57,9 @@ impl Command for DeleteAlbum {
         let only_here = OnlyHere::read(call.node, id).await?;
 
         let reply = change_album(call.node, Some(id.into()), AlbumPart::Deleted, plan).await?;
+
+        // If this fails, the links are closed anyway for as long as the album is deleted.
+        let _ = Box::pin(end_links_of(call.node, id, None)).await;
         Ok(ChangedAlbum { only_here, ..reply })
     }
 }

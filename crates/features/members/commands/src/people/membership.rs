@@ -204,7 +204,7 @@ pub(super) async fn change_role_of(
     let is_lowered = change.role < change.was;
     if is_lowered && role < Role::Contributor {
         // Who has lowered their own role can no longer write this. The role alone then ends their links.
-        let _ = Box::pin(end_links_of(node, id, user)).await;
+        let _ = Box::pin(end_links_of(node, id, Some(user))).await;
     }
     if is_lowered {
         let _ = Box::pin(cancel_closed_links(node, id)).await;
