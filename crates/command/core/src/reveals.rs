@@ -25,7 +25,7 @@ pub enum Reveals<R> {
 pub enum SharedAlbum {
     /// `None` is the current album.
     Named(Option<AlbumLabel>),
-    /// The same for a new link or a TV.
+    /// The same for a TV, or for a new link unless its photos are chosen one by one.
     ForOutsiders(Option<AlbumLabel>),
     /// That of the published link with this id.
     OfLink(String),

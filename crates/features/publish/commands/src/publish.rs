@@ -146,7 +146,10 @@ pub struct Publish {
 impl Command for Publish {
     const NAME: &str = "publish";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::ForOutsiders(album)));
+    const REVEALS: Reveals<Self> = Reveals::Album(|request, album| {
+        let gets_new_photos = request.chosen.is_none() && request.select.typed_names.is_empty();
+        gets_new_photos.then_some(SharedAlbum::ForOutsiders(album))
+    });
     const IS_AWAITED_AFTER_STOP: bool = true;
     selects_by!(select);
     completes_names_in!(select.typed_names);

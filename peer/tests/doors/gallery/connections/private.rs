@@ -142,6 +142,11 @@ fn a_new_phone_brings_nothing_back_and_sharing_names_the_phone() {
     assert!(!change(&["--label", "Anna"]).err.contains("from the phone pixel"));
     assert!(change(&["--all-photos"]).err.contains("from the phone pixel"));
 
+    // A link to chosen photos gets none of the phone's later ones, so nothing is asked.
+    alice.ok(&["guest-link", "b.bmp", "-a", "mine"]);
+    let chosen = alice.run(&["publish", "b.bmp", "-a", "mine"], "");
+    assert!(!chosen.err.contains("from the phone pixel"), "{chosen:?}");
+
     // The album is shared now, so the next phone gets another.
     let third = Phone::connect(&world, &alice, &[]);
     send_both(&third);

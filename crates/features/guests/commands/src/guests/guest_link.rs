@@ -206,7 +206,10 @@ impl GuestLinkEntry {
 impl Command for MakeGuestLink {
     const NAME: &str = "make-guest-link";
     const ACCESS: Access = Access::Paired;
-    const REVEALS: Reveals<Self> = Reveals::Album(|_, album| Some(SharedAlbum::ForOutsiders(album)));
+    const REVEALS: Reveals<Self> = Reveals::Album(|request, album| {
+        let gets_new_photos = request.chosen.is_none() && !request.select.narrows();
+        gets_new_photos.then_some(SharedAlbum::ForOutsiders(album))
+    });
     selects_by!(select);
 
     const FROM_PAGE: &[PageRule] = &[
