@@ -45,6 +45,7 @@ pub use editing_commands::editing::apply;
 pub use editing_commands::editing::filter::merging::{DueMerge, due_after_undo, due_merges};
 pub use editing_commands::editing::nobody::NobodyFound;
 pub use editing_commands::viewing::show::load_recipe;
+pub use find::places::Gazetteer;
 pub use gallery_api::web::gallery;
 pub use members_commands::account::RECOVERY_WORDS_HEADING;
 pub use status_commands::notices::start_notifier;

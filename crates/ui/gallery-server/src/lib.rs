@@ -53,6 +53,7 @@ mod people_at_home;
 mod picture_cache;
 mod picture_routes;
 mod pictures;
+mod place_names;
 mod progress;
 mod queries;
 mod ranges;

@@ -51,6 +51,7 @@ fn table(gallery: &Gallery) -> PageRoutes {
         .route(&path("api/filters"), Anywhere, get(queries::list_filters))
         .route(&path("api/recipe-words"), Anywhere, get(super::recipe_words::list_words))
         .route(&path("api/recipe"), Anywhere, get(super::recipe_words::read_typed_recipe))
+        .route(&path("api/places"), AtHome, get(super::place_names::list_places))
         .route(&path("api/download"), Anywhere, post(downloads::prepare))
         .route(&path("download/{number}"), Anywhere, get(downloads::fetch))
         .route(&path("original/{hash}"), Anywhere, get(downloads::send_original))

@@ -47,6 +47,7 @@ away    api/stage
 away    api/trash
 away    api/filters
 away    api/recipe
+visitor api/places
 visitor api/qr
 visitor api/browsers
 away    api/download {"images":[]}

@@ -2,7 +2,7 @@
 
 use ::central::names;
 use crdt::name::{self, NameError};
-use messages::{Code, Failure};
+use messages::{Code, Failure, Reason};
 
 use crate::command::Result;
 
@@ -41,9 +41,12 @@ pub fn image_name(text: &str) -> Result<String> {
 }
 
 fn failure(what: &str, text: &str, error: &NameError, hint: &str) -> Failure {
-    let code = if matches!(error, NameError::TooLong { .. }) { Code::TooLarge } else { Code::Usage };
     let short_text = terminal::shorten(text, 40);
-    Failure::new(code, format!("\"{short_text}\" cannot be the name of {what}: {}", explain(error)), hint)
+    let message = format!("\"{short_text}\" cannot be the name of {what}: {}", explain(error));
+    match error {
+        NameError::TooLong { .. } => Failure::new(Code::TooLarge, message, hint).because(Reason::TextTooLong),
+        _ => Failure::new(Code::Usage, message, hint),
+    }
 }
 
 /// Says what is wrong with a name. The library's text gives a character's number; here a character that can be shown is
@@ -80,7 +83,8 @@ mod tests {
         check(image_name(".."), Code::Usage, "\"..\" cannot be the name of an image: the name is . or ..");
         let failure = image_name("a\u{202e}gpj").unwrap_err();
         assert!(!failure.message.contains('\u{202e}'), "{}", failure.message);
-        assert_eq!(album_name(&"x".repeat(65)).unwrap_err().code, Code::TooLarge);
+        let too_long = album_name(&"x".repeat(65)).unwrap_err();
+        assert_eq!((too_long.code, too_long.reason.as_deref()), (Code::TooLarge, Some(&Reason::TextTooLong)));
         assert_eq!(user_name("alice").unwrap(), "alice");
         // Accounts from before the rule keep such names, so they stay valid here.
         assert_eq!(user_name("al\u{200b}ice").unwrap(), "al\u{200b}ice");

@@ -91,6 +91,7 @@ fn checked(text: &str) -> Result<String> {
     called::checked(text).map_err(|error| {
         let message = match error {
             NameError::Empty | NameError::Dots => "the name has no letter".to_owned(),
+            NameError::TooLong { .. } => "the name is too long".to_owned(),
             NameError::Character(sign) if sign.is_ascii_graphic() => {
                 format!("a name cannot have the sign {sign}")
             }

@@ -53,7 +53,7 @@ impl Reach {
             "tag" | "untag" => Detail::Tags,
             "name-person" | "unname-person" => Detail::People,
             "rate" | "take-heart-back" => Detail::Stars,
-            "filter" => Detail::Edit,
+            "filter" | "set-top" => Detail::Edit,
             "copy-image" | "move-image" => return Some(Reach::Own),
             "remove" => return Some(Reach::List),
             "restore" | "purge" => return Some(Reach::Trash),
