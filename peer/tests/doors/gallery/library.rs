@@ -44,6 +44,21 @@ fn one_download_has_small_jpegs_of_several_albums_under_free_names() {
 }
 
 #[test]
+fn a_version_that_is_not_shown_is_downloaded_under_the_name_of_its_photo() {
+    let world = World::new();
+    let home = world::set_ups::album(&world);
+    home.ok(&["filter", "a.bmp", "invert", "--show"]);
+    home.ok(&["set-top", "a.bmp"]);
+    let version = these(&home, &["a.invert.webp"]).remove(0);
+
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+    let answer = browser.get(&format!("original/{}?finished", version["hash"].as_str().unwrap()));
+    let name = answer.head("content-disposition");
+    assert!(name.contains("''a.") && !name.contains("invert"), "{name}");
+}
+
+#[test]
 fn a_download_has_the_names_the_credit_and_the_quality_that_an_export_has() {
     let world = World::new();
     let home = world::set_ups::album(&world);

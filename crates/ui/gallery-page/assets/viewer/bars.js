@@ -1,6 +1,7 @@
 // The controls that lie over the picture, and their fading.
 
 import { button, fill, h, icon } from "../core/dom.js";
+import { shownName } from "../core/edit_names.js";
 import { t, tn } from "../core/language.js";
 import { day, timeOfDay } from "../core/text.js";
 import { FAVOURITE } from "../timeline/actions.js";
@@ -99,8 +100,8 @@ export function makeBars(actions) {
   /** @param {BarState} state */
   function draw({ me, tile, details, hasPrevious, hasNext, mayEdit, showsDetails, compares, peeks, runsSlideshow }) {
     const image = details?.image;
-    const name = image?.name ?? tile?.name;
-    const heads = tile?.taken ? [day(tile.taken), [timeOfDay(tile.taken), name].filter(Boolean).join(" · ")] : [name ?? "", ""];
+    const name = shownName(image?.name ?? tile?.name ?? "");
+    const heads = tile?.taken ? [day(tile.taken), [timeOfDay(tile.taken), name].filter(Boolean).join(" · ")] : [name, ""];
     // Screen readers say each change of the heading.
     [title, subtitle].forEach((line, index) => line.textContent === heads[index] || fill(line, heads[index]));
     fill(caption, image ? image.caption : tile?.caption);

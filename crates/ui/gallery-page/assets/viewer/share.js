@@ -2,6 +2,7 @@
 // with its date and without the place.
 
 import { requirePicture } from "../core/api.js";
+import { shownName } from "../core/edit_names.js";
 import { showError, toast, withProgress } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { sources } from "../core/sources.js";
@@ -25,7 +26,7 @@ export async function share({ api, me }, tile) {
   const blob = await loadPicture(api, tile, Boolean(me.guest)).catch(showError);
   isLoading = false;
   if (!blob) return;
-  const name = `${tile.name.replace(/\.\w+$/, "")}.${blob.type.replace("image/", "").replace("jpeg", "jpg")}`;
+  const name = `${shownName(tile.name).replace(/\.\w+$/, "")}.${blob.type.replace("image/", "").replace("jpeg", "jpg")}`;
   const openSheet = () => navigator.share({ files: [new File([blob], name, { type: blob.type })] });
   await openSheet().catch((error) => {
     // A sheet opens only shortly after a tap, and the download may have taken longer.

@@ -72,7 +72,7 @@ export function stackSection(subject, onOpen) {
     const picture = h("span", { class: "cover" }, icon("file"), h("img", { loading: "lazy", src: api.picture("small", entry), alt: "", on: { error } }));
     const isShown = entry.stack?.shows?.hash === entry.hash;
     const mark = isShown && h("span", { class: "viewer-mark good" }, icon("check"), t("Shown in the album"));
-    const words = [h("bdi", null, entry.name), h("small", { class: "muted" }, what), mark, entry.verified === false && verifiedMark(entry)];
+    const words = [h("bdi", null, shownName(entry.name)), h("small", { class: "muted" }, what), mark, entry.verified === false && verifiedMark(entry)];
     return h("button", { type: "button", class: "choice", on: { click: () => onOpen(entry) } }, picture, h("span", { class: "grows" }, words));
   }
 

@@ -209,6 +209,18 @@ test("a photo whose edits each lack a box says so, and is not downloaded @deskto
   await expect(page.getByText(/^photo-1.jpg: No edit of this photo/)).toBeVisible();
 });
 
+test("the details and the title name a version after its photo @desktop", async ({ page, open, alice, newAlbum }) => {
+  const album = await newAlbum({ photos: 1 });
+  await album.run(alice, "filter", "photo-1.jpg", "invert", "--show");
+  const { viewer, details, control } = viewerOf(page);
+
+  await open(alice, photoAt(album, (await album.hashes())["photo-1.jpg"]));
+  await control("Details").click();
+  await details.getByRole("button", { name: /photo-1 \(edited\)/ }).click();
+  await expect(details.getByRole("heading", { name: "Edits" })).toBeVisible();
+  await expect(viewer.locator(".viewer-title")).toContainText("photo-1 (edited)");
+});
+
 test("a version from before a box is not downloaded @desktop", async ({ page, open, alice, newAlbum, consoleErrors }) => {
   consoleErrors.allow(/status of 4\d\d .*api\/download/);
   const album = await newAlbum({ photos: 1 });

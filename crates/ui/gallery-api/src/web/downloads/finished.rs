@@ -54,7 +54,17 @@ impl Command for ListFinished {
             let album = node.album(label.as_deref())?;
             let among = if among_all { library_with(node, album) } else { vec![album] };
             let stacks = node::stacks::current(node, album);
-            Ok::<_, Failure>(finished_images(node, album, &among, &stacks, &pictures, wishes))
+            let mut listed = finished_images(node, album, &among, &stacks, &pictures, wishes);
+
+            // Only among several files does a version need the recipe in its name.
+            if let [(image, _)] = &mut listed[..]
+                && let Some(top) = stacks.top_above(&image.hash)
+                && let Some(photo) = album.entry_refs_of(&top).next()
+                && let Some(name) = without_recipe(&image.file.name, photo.name())
+            {
+                image.file.name = name;
+            }
+            Ok::<_, Failure>(listed)
         };
 
         let (mut finishings, mut films) = (BTreeMap::new(), BTreeMap::new());
@@ -85,6 +95,13 @@ impl Command for ListFinished {
         }
         Ok(FinishedList { stored, finishings, films })
     }
+}
+
+/// `lake.webp` for the version `lake.sepia.webp` of `lake.jpg`. `None` if the file is not named in that way.
+fn without_recipe(file_name: &str, photo_name: &str) -> Option<String> {
+    let (stem, _) = photo_name.rsplit_once('.')?;
+    let (_recipe, ending) = file_name.strip_prefix(stem)?.strip_prefix('.')?.rsplit_once('.')?;
+    Some(format!("{stem}.{ending}"))
 }
 
 impl Show for FinishedList {
