@@ -152,6 +152,9 @@ pub struct NamedImage {
 pub struct PurgedNames {
     /// How many files there are.
     pub count: u64,
+    /// How many of them are photos by themselves; 0 if not all are listed. For people, these come first.
+    #[serde(default)]
+    pub photos: PhotoCount,
     /// The first hundred.
     pub images: Vec<RemovedEntry>,
 }
@@ -335,12 +338,13 @@ fn image_names_text(verb: &str, names: &ImageNames) -> String {
 }
 
 fn purged_names_text(verb: &str, names: &PurgedNames) -> String {
-    names_text(
-        verb,
-        &names.images.iter().map(|image| image.name.clone()).collect::<Vec<_>>(),
-        names.count,
-        human::files(names.count),
-    )
+    let mut first_names: Vec<String> = names.images.iter().map(|image| image.name.clone()).collect();
+    if names.photos.is_zero() {
+        return names_text(verb, &first_names, names.count, human::files(names.count));
+    }
+
+    first_names.truncate(names.photos.get() as usize);
+    names_text(verb, &first_names, names.photos.get(), names.photos.to_string())
 }
 
 fn names_text(verb: &str, first_names: &[String], count: u64, counted: String) -> String {

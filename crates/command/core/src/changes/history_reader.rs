@@ -48,7 +48,7 @@ impl<'a> HistoryReader<'a> {
             node,
             album,
             removals: Removals::of(album),
-            photos: Photos::of_album(node, album),
+            photos: Photos::of_history(node, album),
             image_names: HistoryNames::of(album),
             names: BTreeMap::new(),
             still_held: None,
@@ -68,7 +68,7 @@ impl<'a> HistoryReader<'a> {
         LogEntry {
             id: command.id.hex(),
             user: self.name(&command.user),
-            guest: self.album.guest_in(command).map(crdt::note::Guest::signature),
+            guest: self.album.guest_in(command).map(node::images::view::guest_name),
             device: command.device.hex(),
             lamport: command.lamport,
             at: self.stated_time(&command.id, command.at),
@@ -191,7 +191,7 @@ impl<'a> HistoryReader<'a> {
         let purged_names = |files: Vec<BlobHash>, count| {
             let image =
                 |file: &BlobHash| RemovedEntry { name: String::new(), hash: file.into(), is_version: false };
-            PurgedNames { count: count as u64, images: files.iter().map(image).collect() }
+            PurgedNames { count: count as u64, photos, images: files.iter().map(image).collect() }
         };
         match deed {
             Deed::Purged { files, count } => Effect::Purged(purged_names(files, count)),

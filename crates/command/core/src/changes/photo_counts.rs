@@ -44,6 +44,11 @@ pub(super) fn count_photos(
                     false => photos.count_touched(album.files_noted_by(command, *field, *is_taken_back)),
                 }
             }
+            // The album lists only the first files of a large purge, which is therefore counted in files.
+            Deed::Purged { files, count } | Deed::CalledBack { files, count } if *count == files.len() => {
+                files.sort_by_cached_key(|file| photos.top_of(*file) != *file);
+                photos.count_tops(files.iter().copied())
+            }
             _ => PhotoCount::default(),
         }
     };

@@ -22,7 +22,11 @@ pub(super) fn news_of_notes(
     causes: &[Option<UserId>],
     is_told: impl Fn(&FactId) -> bool,
 ) -> Vec<News> {
-    // For each group the first note, and how many there are.
+    let is_of_version = |note: &Note| {
+        note.image.is_some_and(|file| album.entry_refs_of(&file).any(|entry| entry.outline().is_version))
+    };
+
+    // For each group the first note, and how many there are. A photo's goes before a version's, whose name is made of its recipe.
     let mut groups: BTreeMap<Group, (Note, u64)> = BTreeMap::new();
     for (change, cause) in changes.iter().zip(causes) {
         let (Change::Live { id } | Change::Dead { id }) = change else { continue };
@@ -39,10 +43,12 @@ pub(super) fn news_of_notes(
             }
             None => (None, note),
         };
-        groups
-            .entry((author.is_some(), *cause, by, note.field, standing_word(album, id)))
-            .or_insert((note, 0))
-            .1 += 1;
+        let group = (author.is_some(), *cause, by, note.field, standing_word(album, id));
+        let (first, count) = groups.entry(group).or_insert_with(|| (note.clone(), 0));
+        *count += 1;
+        if is_of_version(first) && !is_of_version(&note) {
+            *first = note;
+        }
     }
     let news = |((came, cause, guest, field, standing), (note, count)): (Group, (Note, u64))| {
         let (name, hash) = match note.image {

@@ -11,7 +11,7 @@ use crdt::{Album, DatedFile};
 
 use super::photo::{HEART_STARS, Photo};
 use super::stars::StarsLeftBehind;
-use super::{PhotoCount, scope};
+use super::{PhotoCount, scope, trash};
 use crate::run::Snapshot;
 use crate::stacks::{self, Stacks};
 use crate::timeline::{self, Timeline};
@@ -37,6 +37,8 @@ pub struct Photos<'a> {
     timelines: OnceCell<Vec<Arc<Timeline>>>,
     merged: OnceCell<Arc<Vec<DatedFile>>>,
     stars_left_behind: OnceCell<Arc<StarsLeftBehind>>,
+    /// Only for [`Photos::of_history`].
+    stacks_of_removed: Option<OnceCell<Stacks>>,
 }
 
 impl<'a> Photos<'a> {
@@ -49,11 +51,17 @@ impl<'a> Photos<'a> {
             timelines: OnceCell::new(),
             merged: OnceCell::new(),
             stars_left_behind: OnceCell::new(),
+            stacks_of_removed: None,
         }
     }
 
     pub fn of_album(node: &'a Snapshot, album: &'a Album) -> Self {
         Self::new(node, vec![album], false)
+    }
+
+    /// As [`Photos::of_album`], but a file that has left the album, such as a replaced edit, still belongs to its photo.
+    pub fn of_history(node: &'a Snapshot, album: &'a Album) -> Self {
+        Photos { stacks_of_removed: Some(OnceCell::new()), ..Self::of_album(node, album) }
     }
 
     /// In the order of the albums.
@@ -81,6 +89,7 @@ impl<'a> Photos<'a> {
 
     /// The top of the photo that a file belongs to. A file that stands by itself in one of the albums is a photo of its own.
     pub fn top_of(&self, file: BlobHash) -> BlobHash {
+        let file = self.top_before_removal(file).unwrap_or(file);
         let Some(top) = self.stacks().iter().filter_map(|stacks| stacks.top_above(&file)).min() else {
             return file;
         };
@@ -88,6 +97,13 @@ impl<'a> Photos<'a> {
         let mut albums = self.albums.iter().zip(self.stacks());
         let stands_alone = albums.any(|(album, stacks)| !stacks.is_beneath(&file) && album.has_file(&file));
         if stands_alone { file } else { top }
+    }
+
+    /// In a history, the file beneath which a removed one has lain.
+    fn top_before_removal(&self, file: BlobHash) -> Option<BlobHash> {
+        let stacks = self.stacks_of_removed.as_ref()?;
+        let album = self.albums.first().filter(|album| !album.has_file(&file))?;
+        stacks.get_or_init(|| trash::stacks_of_removed(album)).top_above(&file)
     }
 
     /// The details of a file.

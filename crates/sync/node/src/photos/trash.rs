@@ -41,6 +41,21 @@ impl TrashedPhotos {
     }
 }
 
+/// The stacks of the files that were removed or purged. A version's source may still be in the album.
+pub(super) fn stacks_of_removed(album: &Album) -> Stacks {
+    let in_trash = album.gone().into_iter().map(|view| (view.id, view.image));
+    let purged = album.purged_by(&album.purges()).into_iter().map(|entry| (entry.id, entry.image));
+
+    let mut ids = BTreeSet::new();
+    for (id, image) in in_trash.chain(purged) {
+        ids.insert(id);
+        if let Some(version) = image.version {
+            ids.extend(album.entry_refs_of(&version.source).map(|entry| entry.id()));
+        }
+    }
+    Stacks::of_ids(album, &Vec::from_iter(ids)).0
+}
+
 /// Counts [`TrashedPhotos::tops`]. A photo that is in several trashes counts once.
 pub fn count<'a>(tops: impl IntoIterator<Item = &'a GoneView>) -> PhotoCount {
     let files: BTreeSet<_> = tops.into_iter().map(|view| view.image.hash).collect();

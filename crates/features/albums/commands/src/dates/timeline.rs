@@ -55,6 +55,9 @@ pub struct ImageCounts {
     pub undated: u64,
     /// The years that have images, the oldest first.
     pub years: Vec<YearCount>,
+    /// Whether the numbers are of files, and not of photos.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub counts_files: bool,
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
@@ -85,7 +88,13 @@ impl Command for Timeline {
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
         let meant = Meant::by(call.node, call.album.clone()).await?;
         let count = move |shelf: &Shelf<'_>| {
-            let mut counts = ImageCounts { album: shelf.name(), total: 0, undated: 0, years: Vec::new() };
+            let mut counts = ImageCounts {
+                album: shelf.name(),
+                total: 0,
+                undated: 0,
+                years: Vec::new(),
+                counts_files: !self.select.stacks,
+            };
             if self.select.stacks && !self.select.narrows() {
                 shelf.tops().iter().for_each(|top| counts.add_day(top.day, top.time_of_day));
                 return Ok(counts);
@@ -175,10 +184,11 @@ impl Show for ImageCounts {
             rows.push(vec![left("none"), cell(self.undated)]);
         }
         let last = self.years.last().map_or("none".to_owned(), |it| it.year.to_string());
+        let notes = if self.counts_files { "these are files; --stacks counts photos\n" } else { "" };
         Page {
             out: lay_out_rows("", &rows),
+            notes: notes.to_owned(),
             next: Some(format!("\0/getImages --taken {last}{}", AllAlbumsFlag::for_hint(&self.album))),
-            ..Page::default()
         }
     }
 }

@@ -53,6 +53,8 @@ pub struct Plan {
     /// For each of `notes` that [`Plan::write`] has planned: its position, and the name of its image. The reply is made of
     /// these when the views of the images are gone, so that both are not in memory at once.
     written: Vec<(usize, String)>,
+    /// The files that were so already, with their names.
+    unchanged: Vec<(BlobHash, String)>,
     others_can_edit: bool,
     at: u64,
 }
@@ -63,6 +65,18 @@ impl Plan {
         let (image, field) = (Some(view.image.hash), self.reply.field);
         self.written.push((self.notes.len(), view.name.clone()));
         self.notes.push(Note { image, field, key: key.to_owned(), value, at: self.at });
+    }
+
+    /// A file that only goes with its photo is left out, since the reply tells of that.
+    fn unchanged_names(&self, photos: &Photos<'_>) -> Vec<String> {
+        let changed = self.notes.iter().filter_map(|note| note.image);
+        let files: BTreeSet<BlobHash> = changed.chain(self.unchanged.iter().map(|(file, _)| *file)).collect();
+
+        let is_named = |file: BlobHash| {
+            let top = photos.top_of(file);
+            top == file || !files.contains(&top)
+        };
+        self.unchanged.iter().filter(|(file, _)| is_named(*file)).map(|(_, name)| name.clone()).collect()
     }
 
     fn finish(self) -> (NotedImages, Vec<Fact>) {
@@ -165,7 +179,7 @@ impl Plan {
 
     /// Notes that an image is as it should be.
     pub(crate) fn leave(&mut self, view: &ImageView) {
-        self.reply.unchanged.push(view.name.clone());
+        self.unchanged.push((view.image.hash, view.name.clone()));
     }
 }
 
@@ -197,8 +211,14 @@ pub async fn write_notes(
             hide: HideWarning::default(),
         };
         let others_can_edit = apart::others_can_edit(node, album);
-        let mut plan =
-            Plan { reply, notes: Vec::new(), written: Vec::new(), others_can_edit, at: clock_ms() };
+        let mut plan = Plan {
+            reply,
+            notes: Vec::new(),
+            written: Vec::new(),
+            unchanged: Vec::new(),
+            others_can_edit,
+            at: clock_ms(),
+        };
         make_plan(node, album, &mut plan)?;
 
         let changed_notes = plan.written.iter().map(|(position, _)| &plan.notes[*position]);
@@ -207,9 +227,10 @@ pub async fn write_notes(
             Publication::showing_edits_of(node, album, choices.filter_map(|note| note.image));
 
         plan.date_after_what_is_replaced(&library_with(node, album));
+        let photos = Photos::of_album(node, album);
+        plan.reply.unchanged = plan.unchanged_names(&photos);
         let (mut reply, facts) = plan.finish();
 
-        let photos = Photos::of_album(node, album);
         let file_of = |note: &NamedNote| note.hash.map(|hash| hash.0);
         photos.put_photos_first(&mut reply.changed, file_of);
         reply.photos = photos.count_touched(reply.changed.iter().filter_map(file_of));

@@ -117,7 +117,7 @@ pub struct PurgedImage {
     pub name: String,
     pub hash: Hex<BlobHash>,
     pub size: u64,
-    /// Whether it was not chosen, but goes as a version of one that was.
+    /// Whether it is a version that goes along with photos.
     pub is_version: bool,
     /// Whether it goes from the album, and not from the trash.
     pub in_album: bool,
@@ -502,9 +502,12 @@ fn list_images<'a>(
     removes: &BTreeSet<crdt::FactId>,
 ) -> Vec<PurgedImage> {
     let chosen: BTreeSet<BlobHash> = plans.iter().map(|plan| plan.file).collect();
+    // Emptying the trash chooses its versions too. Beside photos they are not named or counted as such.
+    let has_original = plans.iter().flat_map(|plan| &plan.entries).any(|entry| entry.image.version.is_none());
+
     let mut images = BTreeMap::new();
     for PurgedEntry { id, image, is_live } in entries {
-        let is_version = !chosen.contains(&image.hash);
+        let is_version = !chosen.contains(&image.hash) || (has_original && image.version.is_some());
         let listed = images.entry((is_version, &image.name, image.hash)).or_insert_with(|| PurgedImage {
             name: image.name.clone(),
             hash: image.hash.into(),

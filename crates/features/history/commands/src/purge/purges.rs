@@ -204,7 +204,8 @@ impl Command for CallBack {
 /// `purges` are those of one command, at least one.
 fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
     let ops: BTreeSet<HeaderHash> = purges.iter().map(|purge| purge.id.header).collect();
-    let images = album.purged_by(purges).into_iter().map(|entry| (entry.image.name, entry.image.hash));
+    let images = album.purged_by(purges).into_iter().map(|entry| entry.image);
+    let images = images.map(|image| (image.name, image.hash, image.version.is_some()));
     let images = images.collect::<BTreeSet<_>>().into_iter();
     let time_left = ops.iter().map(|op| node::purge::time_left(node, op)).min().unwrap_or_default();
 
@@ -215,7 +216,7 @@ fn describe(node: &Snapshot, album: &Album, purges: &[Purge]) -> PurgeEntry {
         at: rfc3339(purges[0].at),
         expired: purges[0].is_expiry,
         images: images
-            .map(|(name, hash)| RemovedEntry { name, hash: hash.into(), is_version: false })
+            .map(|(name, hash, is_version)| RemovedEntry { name, hash: hash.into(), is_version })
             .collect(),
         seconds_left: time_left.as_secs() + u64::from(time_left.subsec_nanos() > 0),
         devices: device_states(node, album, &ops),
@@ -355,7 +356,7 @@ impl Show for PurgeList {
 
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
         let entry = |purge: &PurgeEntry| {
-            let names: Vec<String> = purge.images.iter().map(|image| image.name.clone()).collect();
+            let names = RemovedEntry::names_for_people(purge.images.iter());
             let cause = if purge.expired { ", as the trash expired" } else { "" };
             let delay = match purge.seconds_left {
                 0 => String::new(),

@@ -137,15 +137,13 @@ impl Returning {
             if were_purged {
                 views.sort_by_cached_key(|view| view.name.clone());
             }
-            Ok((
-                id,
-                RestoredImages {
-                    album: album.name().to_owned(),
-                    restored: node.image_entries(album, views),
-                    undo_id: None,
-                },
-                command,
-            ))
+
+            let stacks = node::stacks::current(node, album);
+            let mut restored = node.image_entries(album, views);
+            for entry in &mut restored {
+                entry.stack = stacks.place(&entry.hash.0).map(Box::new);
+            }
+            Ok((id, RestoredImages { album: album.name().to_owned(), restored, undo_id: None }, command))
         };
         node.read_snapshot(list).await?
     }

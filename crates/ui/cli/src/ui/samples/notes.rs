@@ -7,8 +7,12 @@ use super::{HASH, HOSTILE_TEXT, OTHER_HASH, image};
 
 pub(super) fn replies() -> Vec<(&'static str, Reply)> {
     let (evil, at) = (|| HOSTILE_TEXT.to_owned(), "2026-11-21T08:30:00Z");
-    let comment =
-        |user: &str, text: &str| CommentEntry { user: user.into(), at: at.into(), text: text.into() };
+    let comment = |user: &str, text: &str| CommentEntry {
+        user: user.into(),
+        at: at.into(),
+        text: text.into(),
+        ..CommentEntry::default()
+    };
     let comments = vec![comment("bob", "Who took this?\nNot me."), comment(HOSTILE_TEXT, HOSTILE_TEXT)];
     let noted = |field, key: &str, value: &str| {
         let note =
@@ -115,6 +119,15 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         ("people", Reply::new(PeopleList { album: "trip".into(), people, total: 3, faces_forbidden: false })),
         ("comments", Reply::new(list)),
         ("info", Reply::new(info)),
-        ("timeline", Reply::new(ImageCounts { album: "trip".into(), total: 1_209, undated: 2, years })),
+        (
+            "timeline",
+            Reply::new(ImageCounts {
+                album: "trip".into(),
+                total: 1_209,
+                undated: 2,
+                years,
+                counts_files: false,
+            }),
+        ),
     ]
 }

@@ -79,6 +79,78 @@ fn every_count_is_of_photos_and_the_trash_counts_no_replaced_edit() {
 }
 
 #[test]
+fn no_reply_names_a_version_that_goes_with_its_photo_even_after_it_has_left() {
+    let world = World::new();
+    let alice = testkit::set_ups::album(&world);
+    says(&alice, "create-album other");
+    says(&alice, "enter-album trip");
+    says(&alice, "tag old a.bmp");
+    says(&alice, "filter a.bmp invert --show");
+
+    for line in [
+        "untag old a.bmp", "tag best a.bmp", "move-image a.bmp --to other", "undo", "log --album other",
+        "remove-image a.bmp", "restore a.bmp", "remove-image a.bmp",
+    ] {
+        let reply = says(&alice, line);
+        assert!(reply.contains("a.bmp") && !reply.contains("a.invert"), "{line}: {reply}");
+    }
+
+    assert!(says(&alice, "empty-trash --yes").contains("from trip: a.bmp\n"));
+    for line in ["log -n 1", "purges"] {
+        let reply = says(&alice, line);
+        assert!(reply.contains("purged a.bmp") && !reply.contains("a.invert"), "{line}: {reply}");
+    }
+}
+
+#[test]
+fn taking_a_look_off_removes_no_photo() {
+    let world = World::new();
+    let alice = testkit::set_ups::album(&world);
+    says(&alice, "filter a.bmp b.bmp look:golden --show");
+    says(&alice, "filter a.bmp b.bmp look:golden,0 --show");
+
+    assert!(says(&alice, "log -n 1").contains("took the look off a.bmp and b.bmp"));
+    assert_eq!(json(&alice, "trash --all-albums")["removed"], 0);
+}
+
+#[test]
+fn a_timeline_of_files_says_so() {
+    let world = World::new();
+    let alice = testkit::set_ups::album(&world);
+    says(&alice, "filter a.bmp invert");
+
+    let (files, photos) = (says(&alice, "timeline"), says(&alice, "timeline --stacks"));
+    assert!(files.contains("none    4") && files.contains("these are files"), "{files}");
+    assert!(photos.contains("none    3") && !photos.contains("files"), "{photos}");
+}
+
+#[test]
+fn a_move_into_an_album_with_its_own_edit_keeps_both_edits() {
+    let world = World::new();
+    let alice = testkit::set_ups::album(&world);
+    for line in [
+        "create-album other",
+        "copy-image a.bmp --to other --album trip",
+        "filter a.bmp sepia --show",
+        "enter-album trip",
+        "filter a.bmp invert --show",
+        "move-image a.bmp --to other",
+    ] {
+        says(&alice, line);
+    }
+    let shown_in = |album: &str| {
+        let list = json(&alice, &format!("get-images --stacks --name a.bmp --album {album}"));
+        list["images"][0]["stack"]["shows"]["name"].clone()
+    };
+
+    assert_eq!(names(&alice, "get-images --album other"), ["a.bmp", "a.invert.webp", "a.sepia.webp"]);
+    assert_eq!(shown_in("other"), "a.sepia.webp");
+
+    says(&alice, "undo");
+    assert_eq!(shown_in("trip"), "a.invert.webp");
+}
+
+#[test]
 fn favourites_are_your_own_and_outlast_one_of_their_albums() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
