@@ -2,7 +2,7 @@
 import { readFileSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
-import { expect, newFolder, test } from "./harness/index.js";
+import { checkAccessible, expect, fromAlbumMenu, newFolder, shot, test } from "./harness/index.js";
 import { photoAt } from "./harness/viewer.js";
 import { inWorld } from "./harness/world.js";
 
@@ -15,12 +15,12 @@ test("a phone adds to an album with a link only after a yes @desktop", async ({ 
   const code = page.getByRole("dialog", { name: "Scan this in the Nextcloud app" });
   await open(alice, "#/browsers");
 
-  await press(page, "Connect a phone");
+  await press(page, "Back up a phone");
   await press(page, "Show the code");
   await expect(code).toContainText("Adds to camera 2. Who sees it: Only you.");
   await press(code, "Done");
 
-  await press(page, "Connect a phone");
+  await press(page, "Back up a phone");
   await page.getByLabel("Its photos go to").selectOption(album.id);
   await press(page, "Show the code");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
@@ -42,7 +42,7 @@ test("a phone adds to an album with an open invitation only after a yes @desktop
   await album.run(alice, "--no-lan", "invite");
   await open(alice, "#/browsers");
 
-  await press(page, "Connect a phone");
+  await press(page, "Back up a phone");
   await page.getByLabel("Its photos go to").selectOption(album.id);
   await press(page, "Show the code");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
@@ -78,7 +78,7 @@ test("the album of a phone is not called private until the other computer has an
   await laptop.stop();
 
   await open(desktop, "#/browsers");
-  await press(page, "Connect a phone");
+  await press(page, "Back up a phone");
   await page.getByLabel("Its photos go to").selectOption({ label: "camera" });
   await press(page, "Show the code");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
@@ -103,7 +103,7 @@ test("another computer asks before it shares the album of a phone @desktop", asy
   await open(laptop, "#/albums");
   await page.getByRole("link", { name: /^camera/ }).first().click();
   await page.getByRole("button", { name: "Share" }).click();
-  await press(page.getByRole("dialog"), "Invite");
+  await page.getByRole("button", { name: "A member" }).click();
   await press(page, "Make a code");
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
   await expect(question).toContainText("Phones or folders may add to this album through another of your computers.");
@@ -139,23 +139,82 @@ test("a phone that was stored without consent waits for a yes @desktop", async (
   await album.run(alice, "guest-links", "--end", "all");
 });
 
-test("a lower role ends a member's links, and the page says so @desktop", async ({ page, open, alice, bob, newAlbum }) => {
-  const album = await newAlbum({ photos: 1, members: { bob: "contributor" } });
-  await album.run(bob, "guest-link");
+test("Share begins with who sees the album, fits the screen, and follows the others", async ({ page, open, newPage, alice, bob, newAlbum, isMobile }) => {
+  if (!isMobile) await page.setViewportSize({ width: 1280, height: 720 });
+  const album = await newAlbum({ name: "Lake", photos: 6 });
+  await open(alice, `#/album/${album.id}`);
+  await (isMobile ? fromAlbumMenu(page, "Share") : press(page, "Share"));
+  const share = page.getByRole("dialog", { name: "Share Lake" });
+  await expect(share).toContainText("Only you");
+  expect((await share.innerText()).match(/\S+/g).length).toBeLessThanOrEqual(31);
+  await shot(page, "share-empty");
+
+  const tv = await newPage();
+  await tv.goto((await album.run(alice, "--no-lan", "tv")).url);
+  await album.run(alice, "tv", await tv.locator(".digits").innerText());
+  await tv.close();
+  await expect(page.locator(".public-mark")).toHaveText("On your TV");
+
+  await album.run(alice, "add-user", "bob", "--role", "contributor");
+  await expect.poll(async () => (await bob.attempt("enter-album", album.id)).code).toBe(0);
+  album.members.push(bob);
   await album.sync();
+  await album.run(bob, "--no-lan", "guest-link", "photo-1.jpg");
+  const { url } = await album.run(alice, "--no-lan", "guest-link", "--label", "Grandma");
+  await expect(share.getByRole("listitem")).toHaveText([/^GrandmaAll photos.*CopyEnd$/, /^TV at .*End$/, /^bob’s guest linkSome photosEnd$/]);
+  await expect(share.getByRole("link")).toHaveText("bob");
+  await expect(share.getByRole("button", { name: /^TV/ })).toBeInViewport({ ratio: 1 });
+  await checkAccessible(page);
+  await shot(page, "share-full");
+
+  await page.getByRole("button", { name: "Somebody here" }).click();
+  const offer = page.getByRole("dialog", { name: "Link for Grandma" });
+  await expect(offer).toContainText(url);
+  await expect(offer.getByRole("button", { name: "Make another link" })).toBeInViewport({ ratio: 1 });
+  await shot(page, "share-offer-guests");
+  await press(offer, "Done");
+  await press(share, "Close");
+
+  // The undo comes before anybody has asked for a link.
+  await fromAlbumMenu(page, "Delete the album");
+  await expect(page.getByRole("dialog")).toContainText("This ends 2 links and 1 TV connection permanently.");
+  await shot(page, "delete-with-links");
+  await press(page, "Delete the album");
+  await press(page.locator(".toast"), "Undo");
+  await expect(toastOf(page)).toContainText("Undone");
+  await expect.poll(async () => (await album.run(alice, "members")).published).toBeUndefined();
+});
+
+test("a lower role and a removal name the links that end, and none is said to work afterwards @desktop", async ({ page, open, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: 1, members: { bob: "contributor" } });
   await open(alice, `#/album/${album.id}/members`);
-  const line = page.getByText("bob has made a guest link.");
-  await expect(line).toHaveText("bob has made a guest link.");
+  const mark = page.getByRole("button", { name: /^(Shared by link|A link may still be open)$/ });
+  await album.run(bob, "guest-link");
+  await expect(mark).toHaveText("Shared by link");
 
   await page.getByLabel("Role of bob").selectOption("viewer");
-  await expect(toastOf(page)).toContainText("The links of bob have to end.");
-  await expect(line).toContainText("It works until the computer of bob hears that it is to end.");
-  await open(alice, `#/album/${album.id}`);
-  await expect(page.getByText("A link may still be open")).toBeVisible();
+  await expect(page.getByRole("dialog")).toContainText("This ends 1 link permanently.");
+  await press(page, "Cancel");
+  await expect(page.getByLabel("Role of bob")).toHaveValue("contributor");
+  await page.getByLabel("Role of bob").selectOption("viewer");
+  await press(page, "Change the role");
+  await expect(mark).toBeHidden();
 
   await album.run(alice, "set-role", "bob", "contributor");
-  await expect.poll(async () => (await album.run(alice, "members")).published).toBeUndefined();
+  await album.sync();
   expect((await album.run(bob, "guest-links")).links).toEqual([]);
+  await album.run(bob, "guest-link");
+  await expect(mark).toBeVisible();
+
+  await press(page, "Remove bob");
+  await expect(page.getByRole("dialog")).toContainText("This ends 1 link permanently.");
+  await press(page, "Remove");
+  await press(page, "A link may still be open");
+  await expect(page.getByRole("dialog").getByRole("listitem")).toContainText("Told to end. bob’s computer has not confirmed that.");
+  await press(page, "More for bob’s guest link");
+  await page.getByRole("menuitem", { name: "Take it off" }).click();
+  await press(page, "Take it off");
+  await expect(mark).toBeHidden();
 });
 
 test("Share names all that a guest learns of a photo @desktop", async ({ page, open, alice, newAlbum }) => {
@@ -167,8 +226,10 @@ test("Share names all that a guest learns of a photo @desktop", async ({ page, o
 
   await open(alice, `#/album/${album.id}`);
   await press(page, "Share");
-  const words = { name: "name", taken: "date", caption: "caption", rating: "stars", recipe: "steps of its edit" };
-  for (const word of Object.values(words)) await expect(page.getByText("A link also shows")).toContainText(word);
+  await page.getByRole("button", { name: "Somebody here" }).click();
+  await press(page, "Make another link");
+  const words = { name: "name", taken: "date", caption: "caption", rating: "stars", recipe: "filters used" };
+  for (const word of Object.values(words)) await expect(page.getByText("Anyone with the link")).toContainText(word);
 
   // The names of people and the tags are a right of their own, and the other keys describe the picture's file.
   const others = ["people", "hash", "size", "width", "height", "turn", "media", "stack", "verified", "local"];

@@ -94,7 +94,7 @@ const SCENES = {
     await page.setViewportSize({ width: 1280, height: 900 });
     await open(album);
     await press("Share");
-    await waitFor("text=Show on a TV");
+    await waitFor("text=In its browser");
     return page.getByRole("dialog");
   },
   async vault() {

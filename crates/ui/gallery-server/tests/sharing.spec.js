@@ -60,16 +60,18 @@ test("a guest link is made, opened, shown again and ended", async ({ page, open,
   const album = await newAlbum({ name: "Wedding", photos: 2 });
   await open(alice, `#/album/${album.id}`);
   await share(page, isMobile);
-  await page.getByRole("button", { name: "New link" }).click();
+  await page.getByRole("button", { name: "Somebody here" }).click();
   await page.getByLabel("For whom").fill("Grandma");
   await page.getByLabel("How long it works").selectOption("A month");
+  await shot(page, "guest-link-form");
+  await page.getByText("More options").click();
   await page.getByLabel("They may add photos").check();
   await checkAccessible(page);
-  await shot(page, "guest-link-form");
   await page.getByRole("button", { name: "Make the link" }).click();
   const shown = page.getByRole("dialog", { name: "Link for Grandma" });
   const link = await linkOfCode(shown);
   await expect(shown).toContainText(link);
+  await expect(shown).toContainText("All photos · Can add 10 GB");
   await checkAccessible(page);
   await shot(page, "guest-link");
   await shown.getByRole("button", { name: "Done" }).click();
@@ -83,7 +85,7 @@ test("a guest link is made, opened, shown again and ended", async ({ page, open,
 
   await album.run(alice, "guest-link", "--label", MARKUP, "--originals");
   const rows = page.getByRole("list", { name: "Guest links" }).getByRole("listitem");
-  await expect(rows).toHaveText([/^GrandmaCan look · Can add 10 GB/, /Can look · Can download originals/]);
+  await expect(rows).toHaveText([/^GrandmaAll photos · Until/, /All photos · Until/]);
   await expect(rows.last()).toContainText(MARKUP);
   await checkAccessible(page);
   await shot(page, "guest-links");
@@ -99,8 +101,8 @@ test("a guest link is made, opened, shown again and ended", async ({ page, open,
 
 test("a phone's app is connected, logs in on its page, sends a file, and is disconnected", async ({ page, open, newPage, alice, isMobile }) => {
   await open(alice, "#/browsers");
-  await page.getByRole("button", { name: "Connect a phone" }).click();
-  await page.getByLabel("Which phone").fill("<b>pixel</b>");
+  await page.getByRole("button", { name: "Back up a phone" }).click();
+  await page.getByLabel("Name of the phone").fill("<b>pixel</b>");
   await shot(page, "connect-phone");
   await page.getByRole("button", { name: "Show the code" }).click();
   const dialog = page.getByRole("dialog", { name: "Scan this in the Nextcloud app" });
@@ -137,7 +139,7 @@ test("a phone's app is connected, logs in on its page, sends a file, and is disc
   await page.evaluate(() => (location.hash = "#/albums"));
   await page.getByRole("link", { name: /^camera/ }).first().click();
   await share(page, isMobile);
-  await page.getByRole("dialog").getByRole("button", { name: "Invite", exact: true }).click();
+  await page.getByRole("button", { name: "A member" }).click();
   await page.getByRole("button", { name: "Make a code" }).click();
   const question = page.getByRole("dialog", { name: "Share future photos too?" });
   await expect(question).toContainText("comes from <b>pixel</b>");
@@ -145,7 +147,7 @@ test("a phone's app is connected, logs in on its page, sends a file, and is disc
   await question.getByRole("button", { name: "Cancel" }).click();
   await expect(page.getByRole("alert").filter({ hasText: "Nothing was shared." })).toBeVisible();
   await page.getByRole("dialog").getByRole("button", { name: "Cancel" }).click();
-  await page.getByRole("dialog", { name: /^Who is / }).getByRole("button", { name: "Close" }).click();
+  await page.getByRole("dialog", { name: /^Share camera/ }).getByRole("button", { name: "Close" }).click();
   await page.evaluate(() => (location.hash = "#/browsers"));
 
   await page.getByRole("button", { name: "Disconnect <b>pixel</b>" }).click();
@@ -171,7 +173,7 @@ test("guests comment, give a heart and add, and the link's maker is told who it 
   await guest.getByRole("textbox", { name: "Your name" }).fill("<i>Anna");
   await guest.getByRole("button", { name: "Done" }).click();
   await expect(guest.getByText("♥ <i>Anna")).toBeVisible();
-  await expect(page.getByText("<i>Anna (guest) commented on")).toBeVisible();
+  await expect(page.getByText(/<i>Anna \(guest\) gave .* a heart/)).toBeVisible();
   await guest.getByLabel("Write a comment").pressSequentially("<b>is fine");
   await guest.keyboard.press("Enter");
   await expect(guest.locator(".viewer-comments")).toContainText("<b>is fine");
@@ -195,14 +197,14 @@ test("an album is published from Share, shows among its members, and is ended", 
   const [album, folder] = [await newAlbum({ name: "Lake", photos: 2 }), info.outputPath("space")];
   await open(alice, `#/album/${album.id}`);
   await share(page, isMobile);
-  await page.getByRole("button", { name: "Set up a web space" }).click();
+  await page.getByRole("button", { name: "Somebody far away" }).click();
   const guide = page.getByRole("dialog", { name: "Set up a web space" });
+  await expect(guide).not.toContainText("may not take photos");
   await guide.getByLabel("Kind of storage").selectOption("folder");
   await guide.getByLabel("Full path").fill(folder);
   // The gallery stands in for a web server that refuses.
   await guide.getByLabel("Its address for browsers").fill(new URL(page.url()).origin);
   await guide.getByRole("button", { name: "Save" }).click();
-  await page.getByRole("button", { name: "With options" }).click();
   const form = page.getByRole("dialog", { name: "Publish Lake" });
   await form.getByLabel("For whom").fill("Grandma");
   await checkAccessible(page);
@@ -212,16 +214,14 @@ test("an album is published from Share, shows among its members, and is ended", 
   await expect(shown).toContainText("The link does not work yet");
   expect(await linkOfCode(shown)).toBe((await album.run(alice, "published")).links[0].url);
   await shown.getByRole("button", { name: "Done" }).click();
-  await expect(page.getByRole("list", { name: "Published links" })).toContainText("Does not open · 2 photos");
+  await expect(page.getByRole("list", { name: "Published links" })).toContainText("Does not open · All photos");
   await checkAccessible(page);
   await shot(page, "share");
   await open(alice, `#/album/${album.id}/members`);
-  await expect(page.getByText("alice has published this album at 127.0.0.1")).toBeVisible();
-  await open(alice, `#/album/${album.id}`);
-  await share(page, isMobile);
+  await page.getByRole("button", { name: "Shared by link" }).click();
   await page.getByRole("button", { name: "End Grandma" }).click();
   await page.getByRole("button", { name: "End the link" }).click();
-  await expect(page.getByText("The link works no more")).toBeVisible();
+  await expect(page.getByText("The link has ended")).toBeVisible();
   expect((await readdir(folder, { recursive: true })).filter((name) => /[0-9a-f]{31}$/.test(name))).toEqual([]);
   await alice.run("web-space", "--forget");
 });

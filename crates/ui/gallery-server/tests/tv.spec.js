@@ -32,7 +32,7 @@ test("a TV is let in from Share, is used by keys alone, stays current, and is en
 
   await open(alice, `#/album/${album.id}`);
   await page.getByRole("button", { name: "Share", exact: true }).click();
-  await page.getByRole("button", { name: "Show on a TV" }).click();
+  await page.getByRole("button", { name: /^TV/ }).click();
   const tv = await newPage({ viewport: SCREEN });
   await tv.goto(await page.locator(".tv-address").innerText());
   await page.getByLabel("The six digits").fill(await tv.locator(".digits").innerText());
@@ -94,7 +94,7 @@ test("an album on a TV is marked, and its phone is named first @desktop", async 
 
   await open(alice, `#/album/${album.id}`);
   await page.getByRole("button", { name: "Share", exact: true }).click();
-  await page.getByRole("button", { name: "Show on a TV" }).click();
+  await page.getByRole("button", { name: /^TV/ }).click();
   const tv = await newPage({ viewport: SCREEN });
   await tv.goto(await page.locator(".tv-address").innerText());
   await page.getByLabel("The six digits").fill(await tv.locator(".digits").innerText());
@@ -106,12 +106,12 @@ test("an album on a TV is marked, and its phone is named first @desktop", async 
   await expect(tv.locator(".count")).toHaveText("1 photo");
   await tv.close();
 
-  await page.getByRole("dialog", { name: /^Who is / }).getByRole("button", { name: "Close" }).click();
-  const mark = page.getByRole("button", { name: /^Public by 1 link/ });
+  await page.getByRole("dialog", { name: `Share ${album.name}` }).getByRole("button", { name: "Close" }).click();
+  const mark = page.getByRole("button", { name: "On your TV" });
   await mark.click();
   await page.getByRole("button", { name: /^End TV at/ }).click();
   await page.getByRole("dialog", { name: /^End TV at/ }).getByRole("button", { name: /^End TV at/ }).click();
-  await expect(page.getByText(/^Public by 1 link/)).toBeHidden();
+  await expect(page.getByText("On your TV")).toBeHidden();
   await alice.run("connections", "--end", phone.id);
 });
 

@@ -9,6 +9,7 @@ import { t, tn } from "../core/language.js";
 import { refreshViews } from "../core/news.js";
 import { addressParts, go } from "../core/router.js";
 import { bytes } from "../core/text.js";
+import { endingNote } from "../sharing/audience.js";
 import { offerToKeep } from "./keeping.js";
 import { membersField } from "./members_of.js";
 import { withNameOffer } from "./name_offer.js";
@@ -85,11 +86,15 @@ async function describe({ api }) {
 
 /** @param {Target} target */
 async function deleteAlbum({ api, me }) {
-  const effect = t("Nobody can change it or be let in any more. Each member is told, and keeps their copy until they leave the album. So do you.");
-  const keeping = await offerToKeep(api, me.album).catch(showError);
-  if (!keeping) return;
+  const [keeping, list] = await Promise.all([offerToKeep(api, me.album).catch(showError), api.get("api/members").catch(showError)]);
+  if (!keeping || !list) return;
 
-  const text = [h("p", null, effect), h("p", null, t("Until you leave it, you can restore it from the trash.")), keeping.offer];
+  const text = [
+    h("p", null, t("Until you leave it, you can restore it from the trash.")),
+    list.members.length > 1 && h("p", null, t("The other members keep their copies, but cannot change them.")),
+    endingNote(list.published),
+    keeping.offer,
+  ];
   if (!(await confirm({ title: t("Delete {album}?", { album: me.album }), text, yes: t("Delete the album"), danger: true }))) return;
 
   const kept = await keeping.keepIfTicked().catch(showError);
@@ -146,12 +151,12 @@ export async function quit({ api, me }) {
   const own = question.own_originals;
   const vaults = question.only_in_vaults ?? [];
   const text = [
-    h("p", null, t("You are no member any more, and its photos leave this computer."), question.bytes > 0 && ` ${t("That frees about {size}.", { size: bytes(question.bytes) })}`),
+    h("p", null, t("Its photos are removed from this computer. You cannot undo this."), question.bytes > 0 && ` ${t("That frees about {size}.", { size: bytes(question.bytes) })}`),
     lost.length > 0 && h("p", { class: "problem" }, tn(lost.length, "No other computer has {n} photo: {names}", "No other computer has {n} photos: {names}", { names: firstNames(lost) })),
     unconfirmed.length > 0 && h("p", { class: "problem" }, t("Too few members are online to confirm these: {names}", { names: firstNames(unconfirmed) })),
     own.length > 0 && h("p", { class: "problem" }, t("You added these yourself. They may be left to one other member, and you cannot get them back: {names}", { names: firstNames(own) })),
     vaults.length > 0 && h("p", { class: "problem" }, onlyInVaultsText(vaults)),
-    h("p", null, t("Photos of which no member proves a copy now are set aside on this computer until you delete them."), " ", t("You find them in the trash.")),
+    h("p", null, t("Photos that no other member is known to have go to your trash.")),
     keeping.offer,
   ];
   if (!(await confirm({ title: t("Leave {album}?", { album: me.album }), text, yes: t("Leave the album"), danger: true }))) return;

@@ -12,7 +12,7 @@ import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
 import { thumbnail } from "../core/thumbnail.js";
-import { publicText } from "../sharing/audience.js";
+import { linksText } from "../sharing/audience.js";
 import { loadUnread, onUnreadChange, summaryOf } from "../core/unread.js";
 import { openInvite } from "../members/invite.js";
 import { safetyLink } from "../safety/verdict.js";
@@ -38,8 +38,8 @@ function unreadLink({ id, name }, { count, text }) {
   return h("a", { class: "chip unread-badge", href: `#/album/${id}/activity`, "aria-label": label, title: text }, icon("comment"), unreadMark(count));
 }
 
-/** @type {(album: Album & {unread: import("../core/navigation.js").Unread | null}, load: () => Promise<unknown>) => HTMLElement} */
-function albumCard(album, load) {
+/** @type {(album: Album & {unread: import("../core/navigation.js").Unread | null}, user: Home["user"], load: () => Promise<unknown>) => HTMLElement} */
+function albumCard(album, user, load) {
   const target = { api: albumApi(album.id), me: { album: album.name, role: album.role }, deleted: album.deleted };
   const openMenu = () =>
     menu(more, [
@@ -54,7 +54,7 @@ function albumCard(album, load) {
     "li",
     { class: `album-card${album.deleted ? " deleted" : ""}` },
     h("a", { href: `#/album/${album.id}` }, thumbnail(target.api, album.cover), h("h2", { dir: "auto" }, album.name), h("p", { class: "muted" }, summary(album))),
-    Boolean(album.links?.length) && h("span", { class: "chip public-badge" }, icon("link"), publicText(album.links ?? [], { isShort: true })),
+    Boolean(album.links?.length) && h("span", { class: "chip public-badge" }, icon("link"), linksText(album.links ?? [], user)),
     album.unread && unreadLink(album, album.unread),
     h("div", { class: "card-people" }, members.slice(0, AVATARS_SHOWN).map(({ name, online }) => avatar(name, { online })), others > 0 && h("small", { class: "muted" }, `+${others}`)),
     more,
@@ -87,7 +87,7 @@ export async function show(root, { me, signal }) {
   const draw = (known) => {
     shown = known;
     const found = finder.arrange(known.albums);
-    fillList(albums, found.map((album) => ({ ...album, unread: summaryOf(album.id) })), (album) => albumCard(album, load));
+    fillList(albums, found.map((album) => ({ ...album, unread: summaryOf(album.id) })), (album) => albumCard(album, known.user, load));
     finder.element.hidden = known.albums.length < 2 && !finder.words;
 
     const nothing = { icon: "search", title: t("Nothing found"), text: t("No album matches “{words}”.", { words: finder.words }) };

@@ -3,16 +3,16 @@
 import { h } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { listed } from "../core/text.js";
-import { membersText, publicText } from "../sharing/audience.js";
+import { linksText, membersText } from "../sharing/audience.js";
 
 /**
- * @param {Pick<import("../core/types.js").Me, "cards">} me
+ * @param {Pick<import("../core/types.js").Me, "cards" | "user">} me
  * @param {string[]} albumIds
  */
-export function audienceNote({ cards = [] }, albumIds) {
+export function audienceNote({ cards = [], user }, albumIds) {
   const albums = cards.filter(({ id }) => albumIds.includes(id)).map((card) => {
     const { links } = card.audience;
-    const readers = [membersText(card), links.length > 0 && publicText(links, { isShort: true })].filter(Boolean);
+    const readers = [membersText(card), links.length > 0 && linksText(links, user)].filter(Boolean);
     return `${card.name} (${readers.join(" · ")})`;
   });
 

@@ -134,11 +134,11 @@ export function withAudience(text, answer) {
 
   const { still_shown: links = [], audience_changes: changes = [] } = /** @type {import("../../replies.js").Warnings} */ (answer);
   const ending = changes.flatMap(({ lost }) => lost.filter((link) => link.is_ending));
-  const endingText = (/** @type {{user: string}} */ { user }) => t("The links of {who} have to end. They work until their computer hears of that.", { who: nameOf(user) });
+  const endingText = (/** @type {{user: string}} */ { user }) => t("The links of {who} end as soon as their computer is online.", { who: nameOf(user) });
   text = [text, ...new Set([...links.map(stillShownText), ...ending.map(endingText)])].join(" · ");
 
   if (!("replacement_seen_by" in answer)) return text;
-  return `${text} · ${t("The album is public: the picture that replaces the edit goes out too.")}`;
+  return `${text} · ${t("A link or TV may show the new picture too.")}`;
 }
 
 /** @type {(text: string, answer: {failed?: unknown}) => string} */

@@ -23,7 +23,7 @@ export function termsOf({ role, uses, expires }) {
 }
 
 const whereToGetIt = () =>
-  h("p", { class: "muted" }, t("They need calotype for Windows, macOS or Linux. It has no download page yet: pass on the package or the source that you installed it from. Its file docs/start/install.md has the steps."));
+  h("p", { class: "muted" }, t("They need calotype on a computer. Send them the package that you installed."));
 
 /** @param {Network} network */
 function reachOf({ closed, addresses, internet }) {
@@ -41,7 +41,7 @@ export async function cancelInvite(api, { number, code }) {
   const text = t("Whoever has not used it yet needs a new link.");
   if (!code && !(await confirm({ title: t("End this link?"), text, yes: t("End the link"), danger: true }))) return null;
 
-  return change(api, api.run("cancel-invite", { number }), code ? t("The code works no more") : t("The link works no more"));
+  return change(api, api.run("cancel-invite", { number }), code ? t("The code has ended") : t("The link has ended"));
 }
 
 /** @type {(api: Api, invite: import("../../replies.js").MadeLink, vaults: import("../../replies.js").VaultStatus[]) => Promise<unknown>} */
@@ -77,7 +77,7 @@ function showCode(api, invite) {
     title: t("Tell them this code"),
     body: [
       h("div", { class: "code-box" }, h("p", { class: "code" }, code), copyButton(t("Copy"), code)),
-      h("p", null, t("They open calotype on their computer and choose “Join with a code”. Whoever has the code is let in, so tell nobody else.")),
+      h("p", null, t("They choose “Join with a code” in calotype. Anyone with the code can join.")),
       whereToGetIt(),
       server && h("p", null, t("If their calotype does not know your server, they run “{command}”.", { command })),
       h("p", { class: "muted" }, termsOf(invite), " ", network && reachOf(network)),

@@ -4,9 +4,9 @@ import { t } from "../core/language.js";
 
 /** @type {Record<string, {label: string, may: string}>} */
 export const ROLES = {
-  viewer: { label: t("Can look"), may: t("Looks, gives stars and talks") },
+  viewer: { label: t("Can look"), may: t("Views, rates and chats") },
   contributor: { label: t("Can add and edit"), may: t("Also adds and edits photos, and removes their own") },
-  curator: { label: t("Can remove and invite"), may: t("Also removes any photo, and lets people in") },
+  curator: { label: t("Can remove and invite"), may: t("Also removes any photo, and invites people") },
   owner: { label: t("Owner"), may: t("May do everything") },
 };
 

@@ -1,6 +1,7 @@
 // The members of an album: who is here now, their roles, and the codes that are open.
 
 import { home } from "../core/api.js";
+import { confirm } from "../core/dialogs.js";
 import { button, fill, fillList, h, icon, useStyle } from "../core/dom.js";
 import { change, showError } from "../core/feedback.js";
 import { isEnglish, t, tn } from "../core/language.js";
@@ -8,14 +9,15 @@ import { nameOf } from "../core/names.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar, machineName } from "../core/people.js";
 import { nodeText } from "../core/wording.js";
+import { isAtLeast } from "../core/rights.js";
 import { voidRemovalText } from "../safety/access_texts.js";
-import { publicationLine } from "../sharing/link_rows.js";
+import { linksText } from "../sharing/audience.js";
 import { successionNotes } from "../succession/notes.js";
 import { followSuccessions } from "../succession/splits.js";
 import { cancelInvite, openInvite, termsOf } from "./invite.js";
 import { askName } from "./name.js";
 import { ownership } from "./ownership.js";
-import { removeMember } from "./remove.js";
+import { linksEndingWith, removeMember } from "./remove.js";
 import { ROLES, rolesToGive } from "./roles.js";
 
 /** @typedef {import("../core/types.js").ViewContext} ViewContext */
@@ -24,7 +26,11 @@ import { ROLES, rolesToGive } from "./roles.js";
 /** @type {(member: Row, context: ViewContext, reload: () => unknown) => HTMLElement} */
 function memberRow({ user, name, role, online, images, machines, isChangeable, isApart }, { api, me }, reload) {
   const setRole = async (/** @type {{target: HTMLSelectElement}} */ { target }) => {
-    if (!(await change(api, api.run("set-role", { user, role: target.value }), `${name} · ${ROLES[target.value].label}`))) target.value = role;
+    const { label } = ROLES[target.value];
+    const ending = !isAtLeast({ role: target.value }, "contributor") && (await linksEndingWith(api, user).catch(showError));
+    const isSure = !ending || (await confirm({ title: `${name} · ${label}`, text: ending, yes: t("Change the role"), danger: true }));
+
+    if (!isSure || !(await change(api, api.run("set-role", { user, role: target.value }), `${name} · ${label}`))) target.value = role;
     reload();
   };
   const remove = () => removeMember(api, user).catch(showError).then(reload);
@@ -59,6 +65,7 @@ export async function show(root, context) {
   const members = h("ul", { class: "card list members", "aria-label": t("Members") });
   const warnings = h("div");
   const published = h("div");
+  const share = () => import("../sharing/share.js").then(({ openShare }) => openShare({ api, me })).catch(showError);
   const codes = h("ul", { class: "card list members" });
   const codesSection = h("section", { class: "column" }, h("h2", null, t("Open codes")), codes);
   const invite = button({ label: t("Invite"), icon: "invite", kind: "primary", onClick: () => openInvite(context).then(reload) });
@@ -100,7 +107,7 @@ export async function show(root, context) {
     const paused = (list.paused ?? []).map((user) => t("{who} is paused, and gets nothing from this computer. Safety, under Settings, says why.", { who: nameOf(user) }));
     const problems = [...(list.void_removals ?? []).map(voidRemovalText), ...paused].map((text) => h("p", { class: "problem" }, text));
     fill(warnings, problems);
-    fill(published, list.published?.map(publicationLine));
+    fill(published, list.published && button({ label: linksText(list.published, me.user), icon: "link", onClick: share }));
     const here = rows.filter(({ online }) => online).length;
     fill(summary, h("bdi", null, me.album), " · ", tn(rows.length, "{n} member, {here} here now", "{n} members, {here} here now", { here }));
     owning.drawSplit(split);
@@ -129,7 +136,7 @@ export async function show(root, context) {
       owning.takeOverSlot,
     ),
   );
-  keepCurrent(load, ({ kind }) => /^(member-|role-|peer-|code-|album-|more-changes)/.test(kind), signal);
+  keepCurrent(load, ({ kind, field }) => /^(member-|role-|peer-|code-|album-|more-changes)/.test(kind) || field === "published", signal);
 
   let lastSplits = "[]";
   followSuccessions(({ splits = [] }) => {

@@ -18,32 +18,50 @@ export const makersOf = (links) => listed([...new Set(links.map(({ by }) => name
 export const isPrivate = ({ others, links }) => others.length === 0 && links.length === 0;
 
 /**
- * The mark of an album that has links. One that has to end may be closed already.
+ * The mark of an album that has links or TVs. One that has to end may be closed already.
  * @param {Publication[]} links
- * @param {{isShort?: boolean}} [options]
+ * @param {string | null} [user] Who reads it.
  */
-export function publicText(links, { isShort } = {}) {
+export function linksText(links, user) {
   const open = links.filter((link) => !link.is_ending);
   if (open.length === 0) return t("A link may still be open");
 
-  return isShort ? t("Public") : tn(open.length, "Public by {n} link from {who}", "Public by {n} links from {who}", { who: makersOf(open) });
+  const others = open.filter((link) => !link.is_tv);
+  const ofLinks = others.every((link) => link.is_selection) ? t("Some photos have a link") : t("Shared by link");
+  const ofTvs = open.filter((link) => link.is_tv).map(({ by }) => (by === user ? t("On your TV") : t("On {who}’s TV", { who: nameOf(by) })));
+  return [...new Set(others.length > 0 ? [ofLinks, ...ofTvs] : ofTvs)].join(" · ");
 }
 
 /**
- * The sentence about the photos that are added to an album now. It is empty if only members will see them.
+ * The sentences about the photos that are added to an album now. They are empty if only members will see them.
  * @param {{name: string, audience: Audience}} album
  */
 export function audienceText({ name, audience: { links } }) {
-  if (links.length === 0) return "";
+  const others = links.filter((link) => !link.is_tv);
+  const values = { album: name, who: makersOf(others) };
+  const ofLinks = others.every((link) => link.is_selection)
+    ? t("Whoever has a link from {who} may see new photos in {album}.", values)
+    : t("Whoever has a link from {who} sees new photos in {album}.", values);
 
-  const values = { album: name, who: makersOf(links) };
-  if (links.every((link) => link.is_selection)) return t("A part of {album} is public: whoever has a link from {who} may see new photos.", values);
-  return t("{album} is public: whoever has a link from {who} sees new photos.", values);
+  return [others.length > 0 && ofLinks, others.length < links.length && t("A TV shows {album}.", { album: name })].filter(Boolean).join(" ");
+}
+
+/**
+ * The sentence for a question whose yes ends these links and TVs. It is false if none of them is open.
+ * @param {Publication[]} [links]
+ */
+export function endingNote(links = []) {
+  const open = links.filter((link) => !link.is_ending);
+  const tvCount = open.filter((link) => link.is_tv).length;
+  const linkCount = open.length - tvCount;
+
+  const what = [linkCount > 0 ? tn(linkCount, "{n} link", "{n} links") : "", tvCount > 0 ? tn(tvCount, "{n} TV connection", "{n} TV connections") : ""].filter(Boolean);
+  return what.length > 0 && h("p", { class: "problem" }, t("This ends {what} permanently. Undo does not change that.", { what: listed(what) }));
 }
 
 /**
  * The other members of an album by their names, or the number of all if they are many.
- * @param {{audience: Audience}} album
+ * @param {{audience: Pick<Audience, "others">}} album
  */
 export function membersText({ audience: { others } }) {
   if (others.length === 0) return t("Only you");
@@ -60,15 +78,15 @@ export function seenByText(album) {
 }
 
 /**
- * What a new link tells of each photo. It is made with one click, and captions may have been written for the members alone.
+ * What a new link tells besides the pictures. Captions may have been written for the members alone.
  * @param {import("../core/api.js").Api} api
+ * @param {"guests_get" | "visitors_get"} kind
+ * @param {boolean} [hasDescription]
  */
-export async function getsNote(api) {
-  const { guests_get: ofGuests, visitors_get: ofVisitors } = await api.get("api/me");
+export async function getsNote(api, kind, hasDescription = false) {
   /** @type {Record<string, string>} */
-  const words = { name: t("name"), taken: t("date"), caption: t("caption"), rating: t("average stars"), recipe: t("steps of its edit") };
-  const what = (/** @type {string[]} */ keys) => ({ what: listed(keys.map((key) => words[key] ?? key)) });
-
-  const further = ofGuests.filter((key) => !ofVisitors.includes(key));
-  return h("p", { class: "muted" }, t("A link also shows of each photo: {what}.", what(ofVisitors)), " ", t("It shows the titles and texts of their chapters."), " ", t("Guests here also see: {what}.", what(further)));
+  const words = { name: t("name"), taken: t("date"), caption: t("caption"), rating: t("average stars"), recipe: t("filters used") };
+  const what = listed((await api.get("api/me"))[kind].map((key) => words[key] ?? key));
+  const text = t("Anyone with the link also sees the album’s name and chapters, and each photo’s {what}.", { what });
+  return h("p", { class: "muted" }, text, hasDescription && [" ", t("The album’s description is shown too.")]);
 }

@@ -22,9 +22,11 @@ import { qrCode, right } from "./parts.js";
  */
 function onlookersText({ audience }, further) {
   const inviters = (further?.inviters ?? []).map((name) => nameOf(name));
+  const links = audience.links.filter((link) => !link.is_tv);
   const others = [
     audience.others.length > 0 && membersText({ audience }),
-    audience.links.length > 0 && t("Whoever has a link from {who}", { who: makersOf(audience.links) }),
+    links.length > 0 && t("Whoever has a link from {who}", { who: makersOf(links) }),
+    links.length < audience.links.length && t("TV"),
     inviters.length > 0 && t("Whoever has an invitation from {who}", { who: listed(inviters) }),
     further?.may_be_shared && t("Anybody whom another of your computers may have let in"),
   ];
@@ -75,10 +77,10 @@ async function connectPhone() {
   const { albums } = await home.get("api/home");
   const choices = albums.map(({ id, name }) => h("option", { value: id }, name));
   const made = await formDialog({
-    title: t("Connect a phone"),
+    title: t("Back up a phone"),
     fields: [
-      h("p", { class: "muted" }, t("The free Nextcloud app sends each new photo here. Nothing that you do here changes anything on the phone.")),
-      field(t("Which phone (a note for you)"), "label", { required: false, maxlength: 64 }),
+      h("p", { class: "muted" }, t("The free Nextcloud app sends each new photo here. Nothing changes on the phone.")),
+      field(t("Name of the phone"), "label", { required: false, maxlength: 64 }),
       h("label", { class: "field" }, t("Its photos go to"), h("select", { name: "into" }, h("option", { value: "" }, t("A private album")), choices)),
       right("see", t("It may read all albums"), t("The app shows them as folders.")),
     ],
@@ -104,10 +106,10 @@ const connectFolder = oneAtATime(async () => {
 
 /** @type {(connection: Connection, reload: () => unknown) => HTMLElement} */
 function row(connection, reload) {
-  const { id, kind, label, last_seen: seen, last_file: lastFile, is_ended: isEnded, received, waiting, kept, unsafe_images: unsafe, refused } = connection;
+  const { id, kind, label, last_seen: seen, last_file: lastFile, is_ended: isEnded, received, waiting, kept, refused } = connection;
   const name = label ?? `${kind === "phone" ? t("Phone") : t("Folder")} ${id}`;
   const onClick = async () => {
-    if (!(await confirm({ title: t("Disconnect {name}?", { name }), text: t("It is shut out at once. No photo is deleted, here or there."), yes: t("Disconnect"), danger: true }))) return;
+    if (!(await confirm({ title: t("Disconnect {name}?", { name }), text: t("No photo is deleted, here or there."), yes: t("Disconnect"), danger: true }))) return;
     await change(home, home.run("connections", { end: id }), t("{name} is disconnected", { name }));
     reload();
   };
@@ -122,7 +124,6 @@ function row(connection, reload) {
     lastFile && t("Last file {when}", { when: ago(lastFile) }),
     received && tn(received, "{n} file received", "{n} files received"),
     waiting && t("{n} still to be added", { n: waiting }),
-    unsafe && tn(unsafe, "{n} photo on one computer only", "{n} photos on one computer only"),
   ];
   const warnings = [...connection.warnings, ...(connection.served || isEnded ? [] : [t("Nothing answers at {address} now.", { address: connection.url })])];
   const leftOut = [...refused.map(({ path, why }) => `${path}: ${why}`), ...(kept ? [tn(kept, "{n} file kept in {folder}", "{n} files kept in {folder}", { folder: connection.kept_in })] : [])];
@@ -158,7 +159,7 @@ export function connectionsSection() {
     h(
       "div",
       { class: "connect-buttons" },
-      button({ label: t("Connect a phone"), icon: "camera", onClick: () => connectPhone().catch(showError).then(reload) }),
+      button({ label: t("Back up a phone"), icon: "camera", onClick: () => connectPhone().catch(showError).then(reload) }),
       button({ label: t("Connect a folder"), icon: "albums", onClick: () => connectFolder().catch(showError).then(reload) }),
     ),
   );

@@ -1,6 +1,7 @@
 // What the dialogs about links have in common.
 
 import { home } from "../core/api.js";
+import { closed, dialog, menu } from "../core/dialogs.js";
 import { button, h, icon } from "../core/dom.js";
 import { copyButton } from "../core/forms.js";
 import { t } from "../core/language.js";
@@ -14,8 +15,19 @@ export const LIVES = [[t("A day"), DAY_SECONDS], [t("A week"), 7 * DAY_SECONDS],
 /** @param {string} url */
 export const qrCode = (url) => h("img", { class: "qr", src: home.url("api/qr", { text: url }), alt: t("QR code of the link") });
 
-/** @param {string} url */
-export const linkBox = (url) => h("div", { class: "qr-box" }, qrCode(url), h("p", { class: "secret-text" }, url), copyButton(t("Copy the link"), url));
+/**
+ * Shows a link. `isOffer` says that the user was about to make another, and it resolves to whether they still want that.
+ * @type {(link: {url: string, label?: string | null}, notes: Child, options?: {isOffer?: boolean}) => Promise<boolean>}
+ */
+export async function linkDialog({ url, label }, notes, { isOffer = false } = {}) {
+  let wantsAnother = false;
+  const title = label ? t("Link for {name}", { name: label }) : isOffer ? t("You have a link already") : t("Send them this link");
+  const box = h("div", { class: "qr-box link-box" }, qrCode(url), h("p", { class: "secret-text" }, url), copyButton(t("Copy the link"), url));
+  const another = isOffer && { label: t("Make another link"), onClick: () => (wantsAnother = true) };
+
+  await closed(dialog({ title, body: [box, notes], buttons: [another, { label: t("Done"), kind: "primary" }] }));
+  return wantsAnother;
+}
 
 /**
  * What to know beside the code that pairs a phone.
@@ -30,14 +42,30 @@ export const pairingAdvice = (url, phone) => [
 /** @type {(summary: string, text: string, content: Child) => HTMLElement} */
 const folded = (summary, text, content) => h("details", { class: "muted" }, h("summary", null, summary), h("p", null, text), content);
 
-/** One of the choices of Share. @type {(title: string, text: string, ...rest: Child[]) => HTMLElement} */
-export const shareWay = (title, text, ...rest) => h("section", { class: "share-way" }, h("h3", null, title), h("p", { class: "muted" }, text), rest);
+/**
+ * A row in the list of those who see an album.
+ * @param {object} row
+ * @param {string} row.icon
+ * @param {string} row.name
+ * @param {(string | false | null | undefined)[]} row.facts
+ * @param {Child} [row.notes] What is wrong with it.
+ * @param {string | false} [row.url] What Copy copies.
+ * @param {Parameters<typeof menu>[1]} [row.items] Those of its menu.
+ * @param {(() => unknown) | false} row.end
+ */
+export function linkRow({ icon: iconName, name, facts, notes, url, items = [], end }) {
+  const words = h("div", { class: "grows" }, h("p", null, h("strong", null, h("bdi", null, name))), h("small", { class: "muted" }, facts.filter(Boolean).join(" · ")), notes);
 
-/** A row in a list of links. @type {(iconName: string, words: Child, ...buttons: (import("../core/dom.js").ButtonOptions | HTMLElement | false)[]) => HTMLElement} */
-export function linkRow(iconName, words, ...buttons) {
-  const tools = buttons.map((given) => (!given || given instanceof HTMLElement ? given : button({ ...given, iconOnly: true, kind: "plain" })));
-  return h("li", { class: "guest-link" }, icon(iconName), h("div", { class: "grows" }, words), tools);
+  const ending = end && button({ label: t("End"), kind: "plain", onClick: end });
+  if (ending) ending.setAttribute("aria-label", t("End {name}", { name }));
+
+  /** @type {HTMLElement} */
+  const more = button({ label: t("More for {name}", { name }), icon: "more", iconOnly: true, kind: "plain", onClick: () => menu(more, items) });
+  return h("li", { class: "guest-link" }, icon(iconName), words, url && copyButton(t("Copy"), url), ending, items.length > 0 && more);
 }
+
+/** The part of a form that most links do without. @type {(fields: Child, isOpen?: boolean) => HTMLElement} */
+export const moreOptions = (fields, isOpen = false) => h("details", { class: "more-options", open: isOpen }, h("summary", null, t("More options")), h("div", { class: "column" }, fields));
 
 /** @type {(name: string, title: string, text: string, checked?: boolean) => HTMLElement} */
 export const right = (name, title, text, checked = false) =>

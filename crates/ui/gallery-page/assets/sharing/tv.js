@@ -1,18 +1,18 @@
-// The part of an album's Share that lets a television in, and lists and ends the TVs that see the album.
+// Lets a television see an album, and shows one that does.
 
 import { confirm } from "../core/dialogs.js";
-import { button, fillList, h } from "../core/dom.js";
-import { change, showError, toast } from "../core/feedback.js";
+import { h } from "../core/dom.js";
+import { change, toast } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t } from "../core/language.js";
-import { dateTime } from "../core/text.js";
-import { lifeField, linkRow, shareWay } from "./parts.js";
+import { date } from "../core/text.js";
+import { lifeField, linkRow } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../../replies.js").TvEntry} Tv */
 
-/** @type {(api: Api, album: string) => Promise<void>} */
-async function admitTv(api, album) {
+/** @param {import("./share.js").Shared} shared */
+export async function admitTv({ api, me: { album } }) {
   const { url, reach } = await api.run("invite-tv");
 
   const tv = await formDialog({
@@ -42,23 +42,7 @@ export function tvRow(api, tv, reload) {
     if (await change(api, api.post("api/guest-links/end", { id: tv.id }), t("Done"))) reload();
   };
 
-  const facts = h("small", { class: "muted" }, tv.url, " · ", t("Until {time}", { time: dateTime(tv.until) }));
-  const problem = !tv.served && h("p", { class: "problem" }, t("The gallery is not at {address} now. If that stays so, pair it again.", { address: tv.url }));
-  const words = [h("p", null, h("strong", null, h("bdi", null, name))), facts, problem];
-  return linkRow("slideshow", words, { label: t("End {name}", { name }), icon: "close", onClick: end });
-}
-
-/** @param {{api: Api, me: {album: string}}} album */
-export function tvSection({ api, me }) {
-  const list = h("ul", { class: "list", "aria-label": t("TV") });
-
-  async function load() {
-    const { tvs = [] } = await api.get("api/guest-links");
-    fillList(list, tvs, (tv) => tvRow(api, tv, reload));
-  }
-  const reload = () => load().catch(showError);
-  reload();
-
-  const admit = button({ label: t("Show on a TV"), icon: "plus", onClick: () => admitTv(api, me.album).then(reload, showError) });
-  return shareWay(t("TV"), t("For the sofa, in the TV's own browser, while this computer is on."), list, admit);
+  const facts = [tv.url, t("Until {time}", { time: date(tv.until) })];
+  const notes = !tv.served && h("small", { class: "problem" }, t("The gallery is not at {address} now. If that stays so, pair it again.", { address: tv.url }));
+  return linkRow({ icon: "slideshow", name, facts, notes, end });
 }

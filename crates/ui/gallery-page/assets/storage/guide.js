@@ -162,7 +162,8 @@ export function providerGuide(api, { forWeb, first }) {
 
   function showSteps() {
     const cost = provider.cost && h("p", null, h("strong", null, provider.cost));
-    const note = forWeb && provider.sendingNote && h("p", { class: provider.sending ? null : "problem" }, provider.sendingNote);
+    // What may go wrong with sending matters only to those who want it.
+    const note = forWeb && (sending() || !provider.sending) && provider.sendingNote && h("p", { class: provider.sending ? null : "problem" }, provider.sendingNote);
     const items = [...provider.steps(forWeb), sending()?.step].map((step) => step && h("li", null, step));
     const untried = !provider.isTried && h("small", { class: "muted" }, t("These steps were never tried there. If they differ from the provider’s manual, follow that."));
 

@@ -68,7 +68,7 @@ export const PROVIDERS = {
     ],
     place: (values) => placeFields("s3", values),
     url: (values) => [values.url.trim().replace(/\/+$/, ""), ...pathOf(values).split("/").slice(1)].join("/"),
-    sendingNote: t("Whether visitors can send photos there is not known. R2 has no key that may only write, so if the test finds it unsafe, nothing helps."),
+    sendingNote: t("R2 may not take photos from visitors. If the test says so, choose another provider."),
     sending: { step: t("Paste the text below as the bucket’s CORS policy."), texts: ({ url }) => [["CORS", corsRule(url)]] },
   },
   amazon: {

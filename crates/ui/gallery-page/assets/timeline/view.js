@@ -9,7 +9,7 @@ import { keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { nodeText } from "../core/wording.js";
-import { publicText } from "../sharing/audience.js";
+import { linksText } from "../sharing/audience.js";
 import { waitingMark } from "../waiting/mark.js";
 import { listMenu } from "./list_actions.js";
 import { showTimeline } from "./timeline.js";
@@ -41,8 +41,8 @@ export async function show(root, context) {
   const { head, tiles, settled, navigate } = timeline;
 
   const standing = h("p", { class: "album-standing" });
-  const showLinks = () => import("../sharing/link_rows.js").then(({ openLinks }) => openLinks({ api, me })).catch(showError);
-  const publicMark = h("button", { type: "button", class: "chip public-mark", hidden: true, on: { click: showLinks } });
+  const share = () => import("../sharing/share.js").then(({ openShare }) => openShare({ api, me })).catch(showError);
+  const publicMark = h("button", { type: "button", class: "chip public-mark", hidden: true, on: { click: share } });
 
   /** @type {import("../albums/actions.js").Target} */
   let target = { api, me };
@@ -63,13 +63,12 @@ export async function show(root, context) {
     const limits = isAtLeast(me, "contributor") ? "" : isEnglish && me.why ? nodeText(me.why) : asViewer;
     const links = album.links ?? [];
     publicMark.hidden = links.length === 0;
-    fill(publicMark, icon("link"), publicText(links));
+    fill(publicMark, icon("link"), linksText(links, me.user));
     fill(standing, album.deleted ? t("This album was deleted.") : limits);
   }
   showAlbum(album);
   keepCurrent(() => findAlbum().then(showAlbum), changesHead, signal);
 
-  const share = () => import("../sharing/share.js").then(({ openShare }) => openShare({ api, me })).catch(showError);
   const sharing = isAtLeast(me, "contributor") ? [{ label: t("Share"), icon: "link", onClick: share }] : [];
   const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
   async function beginArranging() {
@@ -88,6 +87,7 @@ export async function show(root, context) {
 
   head.notes.append(publicMark, standing);
   if (isAtLeast(me, "contributor")) settled.then(() => publicMark.before(waitingMark(context, tiles)));
+  if (mayArrange) settled.then(async () => head.notes.prepend((await import("../waiting/phones.js")).heldFilesMark(context))).catch(() => {});
   settled.then(async () => head.notes.append((await import("../stage/banner.js")).stageBanner({ api, me, signal }))).catch(() => {});
   settled.then(async () => head.notes.append((await import("../succession/notes.js")).successionNotes({ albumId: api.id, isAbovePhotos: true, signal }))).catch(() => {});
   if (mayArrange) settled.then(loadArranging).then(({ listenToArranging }) => listenToArranging(api, timeline, signal)).catch(() => {});

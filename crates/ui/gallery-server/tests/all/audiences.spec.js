@@ -233,12 +233,12 @@ test("an invitation asks about what another album hides, and a guest link withho
 
   const ways = {
     async guests() {
-      await press(page, "New link");
+      await page.getByRole("button", { name: "Somebody here" }).click();
       await press(page, "Make the link");
       await expect.poll(async () => (await camera.run(user, "guest-links")).links).toHaveLength(1);
     },
     async members() {
-      await press(page, "Invite");
+      await page.getByRole("button", { name: "A member" }).click();
       await press(page, "Make a code");
       await answerQuestion(page, "Cancel", "audiences-whole-members");
     },

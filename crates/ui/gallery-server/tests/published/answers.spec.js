@@ -114,7 +114,8 @@ test("Share turns answers on for a bucket at another host, and the sender reads 
 
   await open(alice, `#/album/${album.id}`);
   await page.getByRole("button", { name: "Share", exact: true }).click();
-  await page.getByRole("button", { name: "With options…" }).click();
+  await page.getByRole("button", { name: "Somebody far away" }).click();
+  await page.getByText("More options").click();
   await page.getByLabel("They may add photos").check();
   await page.getByRole("dialog", { name: /^Publish/ }).getByRole("button", { name: "Publish" }).click();
 

@@ -19,16 +19,16 @@ test("a public album is marked, is seen as by a visitor, and its link is changed
   await expect(page.getByRole("link", { name: /^kept/ })).toBeVisible();
 
   const { id, url } = await album.run(alice, "publish", info.outputPath("space"), ...NOWHERE, "--tag", "best", "--label", "Grandma");
-  const mark = page.getByRole("button", { name: "Public by 1 link from alice" });
+  const mark = page.getByRole("button", { name: "Some photos have a link" });
   await expect(mark).toBeVisible();
   const [chooser] = await Promise.all([page.waitForEvent("filechooser"), page.getByRole("button", { name: "Add", exact: true }).click()]);
   await chooser.setFiles(await makePhotos([{ name: "new.jpg", picture: 4 }]));
-  await expect(page.getByRole("region", { name: "Upload" })).toContainText(/Added 1 file.*A part of Garden is public/);
+  await expect(page.getByRole("region", { name: "Upload" })).toContainText(/Added 1 file.*may see new photos in Garden/);
   await shot(page, "public-album");
 
   await mark.click();
   const row = page.getByRole("list", { name: "Published links" });
-  await expect(row).toContainText("With the tag best · No password · No originals");
+  await expect(row).toContainText("With the tag best");
   await checkAccessible(page);
   await shot(page, "public-links");
   await page.getByRole("button", { name: "More for Grandma" }).click();
@@ -54,15 +54,18 @@ test("a public album is marked, is seen as by a visitor, and its link is changed
   await expect(question).toContainText(/2 more photos.*added later.*Originals/);
   await shot(page, "change-link-question");
   await question.getByRole("button", { name: "Change the link" }).click();
-  await expect(row).toContainText(/3 photos.*All photos · No password · With originals/);
+  await expect(row).toContainText("All photos");
+  await page.getByRole("button", { name: "More for Grandma" }).click();
+  await page.getByRole("menuitem", { name: "Details and QR code" }).click();
+  await expect(page.getByRole("dialog", { name: "Link for Grandma" })).toContainText("All photos · No password · With originals");
   expect((await album.run(alice, "published")).links[0].url).toBe(url);
 
   await open(alice, "#/albums");
   const card = page.locator(".album-card", { hasText: "Garden" });
-  await expect(card).toContainText("Public");
+  await expect(card).toContainText("Shared by link");
   await shot(page, "public-card");
   await alice.run("published", "--end", id);
-  await expect(card).not.toContainText("Public");
+  await expect(card).not.toContainText("Shared by link");
 });
 
 test("the owner ends the guest link of another member, whose computer confirms it @desktop", async ({ page, open, newAlbum, alice, bob }) => {
@@ -70,18 +73,18 @@ test("the owner ends the guest link of another member, whose computer confirms i
   await album.run(bob, "--no-lan", "guest-link");
   await open(alice, `#/album/${album.id}`);
 
-  const mark = page.getByRole("button", { name: "Public by 1 link from bob" });
+  const mark = page.getByRole("button", { name: "Shared by link" });
   await mark.click();
   const rows = page.getByRole("list", { name: "Links of other computers" }).getByRole("listitem");
-  await expect(rows).toHaveText(/bob has made a guest link/);
-  await rows.getByRole("button", { name: "End the link" }).click();
+  await expect(rows).toHaveText(/bob’s guest link/);
+  await rows.getByRole("button", { name: "End bob’s guest link" }).click();
   await page.getByRole("dialog", { name: "End this link?" }).getByRole("button", { name: "End the link" }).click();
 
   await expect(page.locator(".public-mark")).toBeHidden();
   expect((await album.run(bob, "guest-links")).links).toEqual([]);
 });
 
-test("taking a crop back says that the album is public @desktop", async ({ page, open, newAlbum, alice }, info) => {
+test("taking a crop back says that a link may show it @desktop", async ({ page, open, newAlbum, alice }, info) => {
   const album = await newAlbum({ photos: 1 });
   await album.run(alice, "filter", "photo-1.jpg", "crop:0,0,40,40", "--as", "edit.jpg");
   await album.run(alice, "set-top", "edit.jpg");
@@ -90,11 +93,11 @@ test("taking a crop back says that the album is public @desktop", async ({ page,
   await open(alice, `#/album/${album.id}/activity`);
   await page.getByRole("listitem").filter({ hasText: "chose which version" }).getByRole("button", { name: "Undo" }).click();
   await page.getByRole("button", { name: "Show it anyway" }).click();
-  await expect(page.getByText("The album is public: the picture that replaces the edit")).toBeVisible();
+  await expect(page.getByText("A link or TV may show the new picture too.")).toBeVisible();
   await alice.run("published", "--end", id);
 });
 
-test("changing an edit says that the album is public, and the first edit does not @desktop", async ({ page, open, newAlbum, alice }, info) => {
+test("changing an edit says that a link may show it, and the first edit does not @desktop", async ({ page, open, newAlbum, alice }, info) => {
   const album = await newAlbum({ photos: 1 });
   const { "photo-1.jpg": hash } = await album.hashes();
   const { id } = await album.run(alice, "publish", info.outputPath("space"), ...NOWHERE);
@@ -116,7 +119,7 @@ test("changing an edit says that the album is public, and the first edit does no
   await saveEdit("crop:0,0,80,40");
   await page.getByRole("button", { name: "Show it anyway" }).click();
   await expect(editor).toHaveCount(0);
-  await expect(page.getByText("The album is public: the picture that replaces the edit")).toBeVisible();
+  await expect(page.getByText("A link or TV may show the new picture too.")).toBeVisible();
   await shot(page, "edit-changed-in-public");
   await alice.run("published", "--end", id);
 });

@@ -10,6 +10,7 @@ test.beforeEach(({ alice }) => alice.run("web-space", "--forget"));
 test.afterEach(async ({ alice }) => {
   await alice.attempt("published", "--end", "all", "--forget");
   await alice.attempt("guest-links", "--end", "all");
+  await alice.attempt("connections", "--end", "all");
   await alice.attempt("web-space", "--forget");
 });
 
@@ -27,7 +28,7 @@ async function shownLink(page) {
   return link;
 }
 
-test("a web space is set up once, and the second link takes at most three clicks", async ({ page, open, newPage, newAlbum, alice, isMobile, consoleErrors }) => {
+test("a web space is set up once, and an album’s link is offered before a second is made", async ({ page, open, newPage, newAlbum, alice, isMobile, consoleErrors }) => {
   consoleErrors.allow(/status of \d+ .*api\/command/);
   const space = await minio();
   try {
@@ -38,7 +39,7 @@ test("a web space is set up once, and the second link takes at most three clicks
 
     await open(alice, `#/album/${first.id}`);
     await share(page, isMobile);
-    await page.getByRole("button", { name: "Set up a web space" }).click();
+    await page.getByRole("button", { name: "Somebody far away" }).click();
     const guide = page.getByRole("dialog", { name: "Set up a web space" });
     await expect(guide).toContainText("never tried");
     await checkAccessible(page);
@@ -75,12 +76,14 @@ test("a web space is set up once, and the second link takes at most three clicks
       addEventListener("click", () => window.clickCount++, true);
     });
     await share(page, isMobile);
+    await page.getByRole("button", { name: "Somebody far away" }).click();
+    await shot(page, "publish-form");
     await page.getByRole("button", { name: "Publish", exact: true }).click();
     await expect(page.getByRole("dialog", { name: "Send them this link" })).toBeVisible();
-    expect(await page.evaluate(() => window.clickCount)).toBe(isMobile ? 3 : 2);
+    expect(await page.evaluate(() => window.clickCount)).toBe(isMobile ? 4 : 3);
 
     const link = await shownLink(page);
-    await expect(page.getByRole("list", { name: "Published links" })).toContainText("Up to date · 2 photos");
+    await expect(page.getByRole("list", { name: "Published links" })).toHaveText(/^[\d.:]+All photos/);
     await checkAccessible(page);
     await shot(page, "share-who");
     const visitor = await newPage();
@@ -88,11 +91,16 @@ test("a web space is set up once, and the second link takes at most three clicks
     await expect(visitor.getByRole("link", { name: /^photo-/ })).toHaveCount(2);
     await visitor.close();
 
+    await page.getByRole("button", { name: "Somebody far away" }).click();
+    await expect(page.getByRole("dialog", { name: "You have a link already" })).toContainText(link);
+    await shot(page, "share-offer");
+    await page.getByRole("button", { name: "Make another link" }).click();
     await page.getByRole("button", { name: "Your web space" }).click();
     await shot(page, "web-space");
     await page.getByRole("button", { name: "Forget" }).click();
     await page.getByRole("dialog", { name: "Forget this web space?" }).getByRole("button", { name: "Forget" }).click();
-    await expect(page.getByRole("button", { name: "Set up a web space" })).toBeVisible();
+    await expect.poll(async () => (await alice.run("web-space")).url).toBeFalsy();
+    expect((await second.run(alice, "published")).links).toHaveLength(1);
 
     expect((await Promise.all(answers)).join()).not.toContain(space.key.secret);
     expect((await alice.run("published", "--end", "all")).cautions).toEqual([{ kind: "keeps-versions" }]);
@@ -106,6 +114,8 @@ test("chosen photos are shared without a new album", async ({ page, open, newPag
   try {
     const album = await newAlbum({ name: "Garden", photos: 3 });
     await alice.run("web-space", ...space.words);
+    // Nothing asks about its later photos, since these links get none.
+    await album.run(alice, "connect", "phone");
     await open(alice, `#/album/${album.id}`);
     await page.getByRole("button", { name: "More", exact: true }).click();
     await page.getByRole("menuitem", { name: "Choose photos" }).click();
@@ -113,15 +123,18 @@ test("chosen photos are shared without a new album", async ({ page, open, newPag
     if (isMobile) await page.getByRole("button", { name: "More for the chosen photos" }).click();
     await page.getByRole(isMobile ? "menuitem" : "button", { name: "Share…" }).click();
 
-    await expect(page.getByRole("dialog", { name: "Who is this photo for?" })).toContainText("Members always see a whole album");
-    await expect(page.getByRole("dialog", { name: "Who is this photo for?" })).toContainText("of each photo: name, date and caption");
+    await expect(page.getByRole("dialog", { name: "Share 1 photo" })).toContainText("Add to a shared album");
     await checkAccessible(page);
     await shot(page, "share-chosen");
-    await page.getByRole("button", { name: "New link" }).click();
+    await page.getByRole("button", { name: "Somebody here" }).click();
     await page.getByRole("button", { name: "Make the link" }).click();
     const links = [await shownLink(page)];
+    await page.getByRole("button", { name: "Somebody far away" }).click();
+    await expect(page.getByRole("dialog", { name: "Publish 1 photo" })).toContainText("each photo’s name, date and caption.");
     await page.getByRole("button", { name: "Publish", exact: true }).click();
     links.push(await shownLink(page));
+    await expect(page.getByRole("listitem").filter({ hasText: "1 chosen photo" })).toHaveCount(2);
+    await expect(page.locator(".public-mark")).toHaveText("Some photos have a link");
     expect((await album.run(alice, "published", "--update")).links).toMatchObject([{ chosen: 1 }]);
 
     for (const link of links) {
@@ -144,7 +157,8 @@ test("a link keeps the terms of its form through a change, and opens again from 
     await open(alice, `#/album/${album.id}`);
     await share(page, false);
 
-    await page.getByRole("button", { name: "With options…" }).click();
+    await page.getByRole("button", { name: "Somebody far away" }).click();
+    await page.getByText("More options").click();
     const form = page.getByRole("dialog", { name: "Publish Beach" });
     await form.getByLabel("A password").fill("Grüße & 100% ");
     await form.getByLabel("How long it works").selectOption("A day");

@@ -119,7 +119,7 @@ test("the guide leads to a link that collects in at most 10 clicks, and a disabl
     addEventListener("click", () => window.clickCount++, true);
   });
   await openShare(page);
-  await page.getByRole("button", { name: "Set up a web space" }).click();
+  await page.getByRole("button", { name: "Somebody far away" }).click();
   const guide = page.getByRole("dialog", { name: "Set up a web space" });
   const provider = guide.getByLabel("Kind of storage");
 
@@ -165,7 +165,7 @@ test("the guide leads to a link that collects in at most 10 clicks, and a disabl
   await row.scrollIntoViewIfNeeded();
   await shot(page, "wedding-limit");
   await row.getByRole("button", { name: /^Take in/ }).click();
-  await expect(row).toContainText("Up to date", { timeout: 60_000 });
+  await expect(row).toHaveText(/^[\d.:]+All photos/, { timeout: 60_000 });
   expect((await album.run(alice, "answers")).senders).toHaveLength(2);
 
   runAsAdmin(space, `mc admin user disable home ${secondKey}`);
