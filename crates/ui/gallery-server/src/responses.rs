@@ -85,6 +85,8 @@ pub(crate) fn line_response(line: Result<String>) -> Answer {
 pub(crate) fn failure_response(failure: Failure) -> Answer {
     let mut response = response("application/json", Body::from(failure_line(&failure)));
     *response.status_mut() = status_of(failure.code);
+    // For the gate of guests, which words some failures itself.
+    response.extensions_mut().insert(failure.code);
     response
 }
 

@@ -519,3 +519,46 @@ fn what_guests_say_and_add_reaches_all_members_under_their_names() {
     assert_eq!(info["guest"], "Wedding (guest)");
     assert!(bob.ok(&["log"]).contains("alice, for Wedding (guest), added cake.bmp"));
 }
+
+#[test]
+fn guests_read_only_the_answers_to_their_own_link() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let _peers = world.trip(&["alice", "bob"]);
+    let (alice, bob, guest) = (world.home("alice"), world.home("bob"), guest(&world));
+    let (page, other_page) = (link(&alice, &["--comment", "--add"]), link(&alice, &["--comment"]));
+    assert_eq!(add(&world, &guest, &page, "cake.bmp", &world::bmp(1))["added"], 1);
+    let talk = |page: &str, deed: Value| {
+        let route = format!("api/talk/{}", hash_of(&world::bmp(1)));
+        let said = guest.post(page, &route, &json!({"browser": "a", "deed": deed}).to_string()).json();
+        let line = |it: &Value| format!("{}: {}", text(it, "name"), text(it, "text"));
+        Vec::from_iter(said["lines"].as_array().unwrap().iter().map(line))
+    };
+    talk(&page, json!({"comment": {"name": "Anna", "text": "whose?"}}));
+
+    let info = alice.json(&["info", "cake.bmp"]);
+    assert_eq!(info["guest"], "a guest");
+    let link_id = &info["image"]["comments"][0]["link"];
+
+    let gallery = Gallery::start(&alice, &[]);
+    let browser = gallery.enter();
+    let comment = |fields: Value| {
+        browser.act(&json!({"command": "comment", "images": these(&alice, &["cake.bmp"]), "fields": fields}))
+    };
+    comment(json!({"words": ["between us"]}));
+    comment(json!({"words": ["mine"], "to_link": link_id}));
+    alice.ok(&["comment", "cake.bmp", "between us too"]);
+    world.sync(&["alice", "bob"]);
+    bob.ok(&["comment", "cake.bmp", "and us"]);
+    world.sync(&["alice", "bob"]);
+
+    assert_eq!(talk(&page, Value::Null), ["Anna: whose?", "alice: mine"]);
+    assert!(talk(&other_page, Value::Null).is_empty());
+    assert_eq!(bob.ok(&["comments", "cake.bmp"]).matches("to guests too").count(), 1);
+
+    // A decoder's words are for members.
+    let cut = add(&world, &guest, &page, "cut.bmp", &world::bitmap(100, 100)[..1000]);
+    assert_eq!(cut["failed"][0]["message"], "the file is damaged or incomplete", "{cut}");
+}

@@ -1,8 +1,11 @@
-//! The comments and hearts of guests and of the visitors of a published link.
+//! The comments and hearts of guests and of the visitors of a published link, and the answers of members to guests.
 
 use crdt::note::{Field, Guest, Note, NoteView};
+use node::account::called::NamesToShow;
+use node::images::view::{answer_note, answered_link};
 
 use crate::arguments::note_texts::checked_words;
+use crate::entrances::AlbumAudience;
 use crate::prelude::*;
 
 /// The text of the comment that is a heart.
@@ -31,6 +34,9 @@ pub struct GuestLine {
     /// Milliseconds since 1970. No two lines of an image have the same.
     pub at: u64,
     pub mine: bool,
+    /// Whether a member wrote it. A guest can type any name, but cannot set this.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_answer: bool,
 }
 
 /// A guest, or the visitor of a published link, who reads or writes comments.
@@ -45,6 +51,7 @@ pub struct Speaker {
 }
 
 impl Speaker {
+    /// What the link's guests have said of a file.
     pub fn lines(&self, album: &Album, file: BlobHash) -> Vec<(crdt::FactId, GuestLine)> {
         let line = |NoteView { id, user, note }| {
             let guest = album
@@ -59,10 +66,29 @@ impl Speaker {
                     text,
                     at: note.at,
                     mine: guest.browser == self.browser,
+                    is_answer: false,
                 },
             ))
         };
         album.comments(&file).into_iter().filter_map(line).collect()
+    }
+
+    /// The same with the members' answers to this link, in the album's order. It has no other comment of a member.
+    pub fn conversation(&self, node: &Snapshot, album: &Album, file: BlobHash) -> Vec<GuestLine> {
+        let mut of_guests: BTreeMap<crdt::FactId, GuestLine> = self.lines(album, file).into_iter().collect();
+        let names = NamesToShow::of(std::iter::once(album), |user| node.name_of(user));
+
+        let mut lines = Vec::new();
+        for comment in album.comments(&file) {
+            if let Some(line) = of_guests.remove(&comment.id) {
+                lines.push(line);
+            } else if answered_link(album, &file, &comment) == Some(self.link.as_str()) {
+                let name = names.get(&node.name_of(&comment.user)).to_owned();
+                let Note { value: text, at, .. } = comment.note;
+                lines.push(GuestLine { name, text, at, mine: false, is_answer: true });
+            }
+        }
+        lines
     }
 
     pub fn draft(
@@ -101,6 +127,21 @@ impl Speaker {
         let comment = Note::of_file(file, Field::Comment, Some(guest.sign(&text)), at);
         Ok((vec![comment.into(), guest.note(file, at).into()], Vec::new()))
     }
+}
+
+/// The notes of a member's comment that the guests of a link read too.
+pub fn answer(node: &Snapshot, album: &Album, file: BlobHash, link: &str, text: &str) -> Result<Vec<Note>> {
+    // Who may only look at an album may not show anything to outsiders.
+    rights::require_role(node, album, Role::Contributor)?;
+
+    let links = AlbumAudience::of(node, album).links;
+    if !links.iter().any(|known| known.id == link && known.is_guest_link && !known.is_ending) {
+        let why = "that guest link has ended, so its guests would not read this";
+        return Err(Failure::new(Code::NotFound, why, "write to the members instead"));
+    }
+
+    let at = unused_time(album, file, clock_ms());
+    Ok(vec![Note::of_file(file, Field::Comment, Some(text.to_owned()), at), answer_note(file, at, link)])
 }
 
 /// Now, or just after: a comment is tied to its guest by its time.

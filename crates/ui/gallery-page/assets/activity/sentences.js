@@ -42,7 +42,7 @@ function ofNotes(who, { field, count, photos, notes }) {
   const [{ key, value }] = notes;
   const ifAlike = (/** @type {string | null} */ text) => (notes.every((note) => note.key === key && note.value === value) ? text : null);
   switch (String(field)) {
-    case "comment": return [tParts("{who} commented on {what}", values), ifAlike(value)];
+    case "comment": return ifAlike(value) === "♥" ? [tParts("{who} gave {what} a heart", values)] : [tParts("{who} commented on {what}", values), ifAlike(value)];
     case "caption": return [tParts("{who} changed the caption of {what}", values), ifAlike(value)];
     case "tag": return [tParts("{who} changed the tags of {what}", values), ifAlike(`${value === null ? "−" : "+"} ${key}`)];
     case "person": return [tParts("{who} changed who is in {what}", values), ifAlike(`${value === null || value === "no" ? "−" : "+"} ${key}`)];

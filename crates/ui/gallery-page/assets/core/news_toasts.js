@@ -23,9 +23,10 @@ const TEXTS = {
   "more-changes": ({ by, count: n }) => tn(n, "{who} made {n} more change", "{who} made {n} more changes", { who: nameOf(by) }),
   "version-false": ({ name }) => t("{name} does not match its edits", { name }),
   rated: ({ by, name }) => t("{who} rated {name}", { who: nameOf(by), name }),
-  noted({ by, name, field, key, taken_back: isTakenBack }) {
+  noted({ by, name, field, key, value, taken_back: isTakenBack }) {
     if (isTakenBack) return false;
     if (field === "top" && key === "edited") return t("{who} edited {what}", { who: nameOf(by), what: name });
+    if (field === "comment" && value === "♥") return t("{who} gave {what} a heart", { who: nameOf(by), what: name });
     return field === "comment" && t("{who} commented on {name}", { who: nameOf(by), name });
   },
   // The page has notes of its own about a change of owner.

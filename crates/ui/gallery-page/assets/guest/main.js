@@ -25,9 +25,10 @@ function showFailure(error) {
 async function show() {
   try {
     const { tiles } = await page.showAlbum(albumApi(null), "#");
-    const lookNow = page.keepLooking(() => tiles.reload().catch((error) => hasEnded(error) && showFailure(error)));
+    const reload = () => tiles.reload().catch((error) => hasEnded(error) && showFailure(error));
+    const lookNow = page.keepLooking(reload);
     requests.addEventListener("trouble", lookNow, { signal: page.signal });
-    document.addEventListener("photos-added", lookNow, { signal: page.signal });
+    document.addEventListener("photos-added", reload, { signal: page.signal });
   } catch (error) {
     showFailure(error);
   }

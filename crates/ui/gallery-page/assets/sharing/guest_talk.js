@@ -1,4 +1,4 @@
-// A guest's comments and heart, in the viewer.
+// A guest's comments and heart, and the members' answers, in the viewer.
 
 import { button, fill, h } from "../core/dom.js";
 import { keepDraft } from "../core/drafts.js";
@@ -70,8 +70,9 @@ export function guestTalkSection(subject) {
   }
 
   /** @param {Line} line */
-  function item({ name: who, text, at, mine }) {
-    const head = h("p", null, h("strong", null, h("bdi", null, who)), " ", h("small", { class: "muted" }, ago(new Date(at).toISOString())));
+  function item({ name: who, text, at, mine, is_answer: isAnswer }) {
+    const facts = [isAnswer && t("Member"), ago(new Date(at).toISOString())].filter(Boolean).join(" · ");
+    const head = h("p", null, h("strong", null, h("bdi", null, who)), " ", h("small", { class: "muted" }, facts));
     const remove = { label: t("Remove the comment of {who}", { who }), icon: "trash", iconOnly: true, onClick: () => ask({ take_back: { at } }) };
     return h("li", null, avatar(who), h("div", { class: "grows" }, head, h("p", { class: "viewer-text", dir: "auto" }, text)), mine && button({ ...remove, kind: "plain" }));
   }
@@ -89,6 +90,7 @@ export function guestTalkSection(subject) {
 
   draw([]);
   const form = h("form", { class: "viewer-reply", on: { submit: send } }, input, button({ label: t("Send"), icon: "send", kind: "primary", iconOnly: true, submits: true }));
-  const element = h("section", null, h("h3", null, t("Comments")), h("p", null, heart), hearts, list, form, rename);
+  const readers = h("p", { class: "muted viewer-readers" }, subject.me.published ? t("Only members read this.") : t("Members and everyone with this link read this."));
+  const element = h("section", null, h("h3", null, t("Comments")), h("p", null, heart), hearts, list, readers, form, rename);
   return { element, field: heart, show: () => ask() };
 }

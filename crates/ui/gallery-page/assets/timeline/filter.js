@@ -54,6 +54,8 @@ export class Filter {
     this.form.addEventListener("submit", (event) => event.preventDefault());
     this.form.addEventListener("keydown", (event) => event.key === "Escape" && this.clear());
     tiles.onChange(() => this.#showChips(), signal);
+    // The node cannot tell a guest's own uploads from those of others, so an upload begins a new visit.
+    if (me.guest) document.addEventListener("photos-added", () => this.#beginVisit(), { signal });
     this.#tell();
   }
 
@@ -108,6 +110,12 @@ export class Filter {
   #toggle(only) {
     this.#only = this.#only === only ? null : only;
     this.#apply();
+  }
+
+  #beginVisit() {
+    this.#seen = null;
+    this.#only = null;
+    this.#tell();
   }
 
   #markSeen() {

@@ -8,7 +8,7 @@ import { isAtLeast } from "../core/rights.js";
 /** @typedef {import("../core/types.js").Tile} Tile */
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../core/types.js").Me} Me */
-/** @typedef {{user: string, at: string, text: string}} Comment */
+/** @typedef {{user: string, at: string, text: string, link?: string, is_answer?: boolean}} Comment */
 
 /**
  * An image as `api/image/HASH` has it. A guest gets only a part of it.

@@ -9,6 +9,7 @@ import { t } from "../core/language.js";
 import { nameOf } from "../core/names.js";
 import { avatar } from "../core/people.js";
 import { ago, clean } from "../core/text.js";
+import { commentReaders } from "./comment_readers.js";
 import { isMember } from "./image.js";
 
 /**
@@ -196,6 +197,11 @@ export function commentSection(subject, audience) {
   const list = h("ol", { class: "viewer-comments" });
   const redraw = redrawer(list);
   const keep = keepDraftAbout(field, "comment", subject);
+  const readers = commentReaders(subject, field);
+  /** @type {string[]} */
+  let openLinks = [];
+  /** @type {import("./image.js").Comment[]} */
+  let comments = [];
   let isRemoving = false;
 
   /** @param {string} text */
@@ -208,8 +214,11 @@ export function commentSection(subject, audience) {
     const text = field.value.trim();
     if (!text) return;
     setDraft("");
-    if (await write(subject, "comment", { words: [text] }, t("Comment added"))) field.scrollIntoView({ block: "nearest" });
-    else setDraft(`${text} ${field.value}`.trim());
+    const isWritten = await write(subject, "comment", { words: [text], to_link: readers.link() }, t("Comment added"));
+    if (!isWritten) return setDraft(`${text} ${field.value}`.trim());
+
+    readers.answer(null);
+    field.scrollIntoView({ block: "nearest" });
   }
 
   /**
@@ -224,15 +233,18 @@ export function commentSection(subject, audience) {
   }
 
   /** @type {(comment: import("./image.js").Comment, index: number) => HTMLElement} */
-  function item({ user, at, text }, index) {
+  function item(comment, index) {
+    const { user, at, text, link, is_answer: isAnswer } = comment;
     const onClick = (/** @type {MouseEvent} */ click) => remove(index, click);
     const mayRemove = isMember(me, user === me.user ? "viewer" : "curator");
-    const head = h("p", null, h("strong", null, h("bdi", { title: user }, nameOf(user))), " ", h("small", { class: "muted" }, ago(at)));
+    const head = h("p", null, h("strong", null, h("bdi", { title: user }, nameOf(user))), " ", h("small", { class: "muted" }, ago(at), isAnswer && ` · ${t("Guests read this too")}`));
+    const mayAnswer = openLinks.includes(link ?? "");
+    const answer = mayAnswer && button({ label: t("Answer"), kind: "plain", onClick: () => readers.answer(comment) });
     return h(
       "li",
       null,
       avatar(user),
-      h("div", { class: "grows" }, head, h("p", { class: "viewer-text", dir: "auto" }, text)),
+      h("div", { class: "grows" }, head, h("p", { class: "viewer-text", dir: "auto" }, text), answer),
       mayRemove && button({ label: t("Remove the comment of {who}", { who: nameOf(user) }), icon: "trash", kind: "plain", iconOnly: true, onClick }),
     );
   }
@@ -242,18 +254,30 @@ export function commentSection(subject, audience) {
   const heading = audience
     ? [h("h3", null, t("Comments in {album}", { album: audience.album })), h("p", { class: "muted viewer-audience" }, icon("members"), audience.members)]
     : h("h3", null, t("Comments"));
-  const element = h("section", { hidden: form.hidden, "aria-label": audience && t("Comments in {album}", { album: audience.album }) }, heading, list, form);
+  const element = h("section", { hidden: form.hidden, "aria-label": audience && t("Comments in {album}", { album: audience.album }) }, heading, list, readers.element, form);
+
+  function draw() {
+    redraw([comments, me.role, openLinks], () => {
+      // They count as read now (core/unread.js).
+      if (comments.length > 0) dispatchEvent(new CustomEvent("comments-shown", { detail: { albumId: subject.api.id, hash: subject.image().hash } }));
+      return comments.map(item);
+    });
+  }
+
   return {
     element,
     field,
-    show({ image: { comments = [] } }) {
+    async show({ image }) {
+      comments = image.comments ?? [];
       form.hidden = !isMember(me, "viewer");
       element.hidden = form.hidden && !comments.length;
-      redraw([comments, me.role], () => {
-        // They count as read now (core/unread.js).
-        if (comments.length > 0) dispatchEvent(new CustomEvent("comments-shown", { detail: { albumId: subject.api.id, hash: subject.image().hash } }));
-        return comments.map(item);
-      });
+      // Once shown, the line stays: the guest may take back the comment that is being answered.
+      if (!form.hidden && comments.some(({ link }) => link)) readers.element.hidden = false;
+      draw();
+
+      if (readers.element.hidden) return;
+      openLinks = await readers.loadOpenLinks(comments);
+      draw();
     },
   };
 }

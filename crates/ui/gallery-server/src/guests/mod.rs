@@ -118,15 +118,22 @@ async fn answer(
     request.extensions_mut().insert(PageAlbum(album.into()));
     request.extensions_mut().insert(guest.clone());
     connection.set_visitor(Some(&guest.id));
-    let answer = next.run(request).await;
+    Ok(without_real_reason(next.run(request).await, is_about_image))
+}
+
+/// The real reason of a failure may name members who have the file, paths of this machine, or the error of a library.
+fn without_real_reason(answer: Answer, is_about_image: bool) -> Answer {
     let status = answer.status();
-    let has_failed = status == StatusCode::NOT_FOUND || status.is_server_error();
-    if !(is_about_image && has_failed) {
-        return Ok(answer);
-    }
-    // The real reason may name members who have the file, or paths of this machine.
-    let code = if status == StatusCode::NOT_FOUND { Code::NotFound } else { Code::Busy };
-    Ok(failure_response(Failure::new(code, "this cannot be shown now", "try again later")))
+    let not_shown = |code| Failure::new(code, "this cannot be shown now", "try again later");
+
+    let failure = match answer.extensions().get::<Code>().copied() {
+        _ if is_about_image && status == StatusCode::NOT_FOUND => not_shown(Code::NotFound),
+        _ if is_about_image && status.is_server_error() => not_shown(Code::Busy),
+        Some(Code::Damaged) => Failure::new(Code::Damaged, "the file is damaged or incomplete", ""),
+        Some(Code::Internal) => Failure::new(Code::Internal, "this did not work", "try again later"),
+        _ => return answer,
+    };
+    failure_response(failure)
 }
 
 /// Where a request comes from. A proxy says so in the last entry of `X-Forwarded-For`; the entries before are the sender's own.

@@ -304,8 +304,9 @@ async fn add_files(
     let guest_link = guest.map(|it| (it.id.clone(), it.label.unwrap_or(it.id)));
     let request = AddUploads { paths, from_folder, folders, guest_link }.in_album(Some(album));
     let mut report = gallery.node.ask_with_progress(request, &CancellationToken::new(), |_| {}).await?;
-    for file in report.failed.iter_mut().filter(|file| is_guest && file.code == Code::Denied) {
-        (file.message, file.hint) = ("the album does not take this file".to_owned(), String::new());
+    if is_guest {
+        report.failed.iter_mut().for_each(word_for_guest);
+        report.words_left_out.clear();
     }
     run_blocking(move || {
         let hash_of = |path: &Path| report.hashes.get(&path.display().to_string());
@@ -336,6 +337,19 @@ async fn add_files(
         }
     })
     .await
+}
+
+/// Words a failure by its code alone. The node's own words may name members, or come from a decoder.
+fn word_for_guest(file: &mut FailedFile) {
+    let message = match file.code {
+        // `without_paths` words these for everybody.
+        Code::DiskFull | Code::Internal => return,
+        Code::Damaged => "the file is damaged or incomplete",
+        Code::NotAnImage => "this is no photo or video that the album can show",
+        Code::TooLarge => "the file is too large",
+        _ => "the album does not take this file",
+    };
+    (file.message, file.hint) = (message.to_owned(), String::new());
 }
 
 /// Why a file was not added, in words that tell a guest no path of this machine.

@@ -192,7 +192,7 @@ fn remarks(names: &[String]) -> Vec<(usize, Request)> {
     }
     for (member, photo, text) in COMMENTS {
         let words = vec![names[photo].clone(), text.into()];
-        requests.push((member, Comment { words, select: select() }.in_current_album().into()));
+        requests.push((member, Comment { words, select: select(), to_link: None }.in_current_album().into()));
     }
     requests
 }

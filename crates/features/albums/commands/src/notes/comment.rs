@@ -6,6 +6,7 @@ use crdt::note::Field;
 
 use super::writing::{NotedImages, images_and_text, write_notes};
 use commands_core::arguments::note_texts::checked_words;
+use commands_core::outsiders::talk;
 use commands_core::prelude::*;
 use commands_core::selection::select::SelectFlags;
 
@@ -24,6 +25,10 @@ pub struct Comment {
     pub words: Vec<String>,
     #[command(flatten)]
     pub select: SelectFlags,
+    /// The id of the guest link whose guests read it too.
+    #[arg(skip)]
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub to_link: Option<String>,
 }
 
 impl Typed for Comment {
@@ -40,7 +45,8 @@ impl Command for Comment {
     changes_album!();
 
     const FROM_PAGE: &[PageRule] = &[PageRule::anywhere("comment", |page| {
-        Ok(Comment { words: page.words()?, select: page.select()? }.in_album(page.album()?).into())
+        let comment = Comment { words: page.words()?, select: page.select()?, to_link: page.get("to_link")? };
+        Ok(comment.in_album(page.album()?).into())
     })];
 
     type Scope = OfAlbum;
@@ -51,13 +57,20 @@ impl Command for Comment {
     }
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
-        let Self { words, select } = self;
+        let Self { words, select, to_link } = self;
         let album = call.album;
         write_notes(call.node, album, Field::Comment, move |node, album, plan| {
             let example = "\0/comment sunset.jpg What a sky";
             let (views, text) = images_and_text(node, album, words, select, example)?;
             let comment = checked_words("comment", &text)?;
-            views.iter().for_each(|view| plan.write(view, "", Some(comment.clone())));
+            for view in &views {
+                match &to_link {
+                    Some(link) => {
+                        plan.add(album, talk::answer(node, album, view.image.hash, link, &comment)?)
+                    }
+                    None => plan.write(view, "", Some(comment.clone())),
+                }
+            }
             Ok(())
         })
         .await

@@ -125,7 +125,9 @@ impl Comments {
 pub(crate) fn comment_lines(comments: &[CommentEntry], indent: &str, paint: Paint) -> String {
     let block = |(number, comment): (usize, &CommentEntry)| {
         let time = shorten(&terminal::time::date_and_time(&comment.at), 24);
-        let head = paint.dim(&format!("{number}. {} {time}", shorten(&comment.user, USER_NAME_COLUMNS)));
+        let readers = if comment.is_answer { ", to guests too" } else { "" };
+        let user = shorten(&comment.user, USER_NAME_COLUMNS);
+        let head = paint.dim(&format!("{number}. {user} {time}{readers}"));
         let lines = word_lines(&comment.text).map(|line| format!("{indent}   {line}\n"));
         format!("{indent}{head}\n{}", lines.collect::<String>())
     };

@@ -1,5 +1,5 @@
 //! The comments and hearts of a link's guests. They are comments of the album, which all members see; guests see only those that came
-//! by their own link.
+//! by their own link, and the answers to it.
 //!
 //! Effects of `GuestTalk`: none.
 
@@ -47,11 +47,11 @@ impl Command for GuestTalk {
             let speaker = Speaker { link: self.link, maker: self.maker, browser, now: clock_ms() };
             let (id, (facts, removes)) = (album.id(), speaker.draft(album, file, self.deed.as_ref())?);
             let durable = edit_by(node, Origin::Background, id, facts, removes)?;
-            Ok::<_, Failure>((speaker.lines(album_here(node, id)?, file), durable))
+            Ok::<_, Failure>((speaker.conversation(node, album_here(node, id)?, file), durable))
         };
         let (lines, durable) = call.node.with(talk).await??;
         wait_until_stored(durable).await?;
-        Ok(GuestLines { lines: lines.into_iter().map(|it| it.1).collect() })
+        Ok(GuestLines { lines })
     }
 }
 

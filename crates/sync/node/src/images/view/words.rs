@@ -4,26 +4,37 @@ use crdt::Album;
 use crdt::id::BlobHash;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::ImageEntry;
+use super::{ImageEntry, answered_link};
 use crate::run::{Snapshot, rfc3339};
 use crate::stacks::PhotoPeople;
 
-#[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
+#[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct CommentEntry {
     pub user: String,
     /// When, RFC 3339 UTC, by the author's clock.
     pub at: String,
     pub text: String,
+    /// For the comment of a guest: the id of the link by which it came.
+    #[serde(default, skip_serializing_if = "Option::is_none")]
+    pub link: Option<String>,
+    /// Whether it is a member's answer, which the guests of one link read too.
+    #[serde(default, skip_serializing_if = "std::ops::Not::not")]
+    pub is_answer: bool,
 }
 
 /// The comments on a file, the oldest first.
 pub fn comment_entries(node: &Snapshot, album: &Album, file: &BlobHash) -> Vec<CommentEntry> {
-    let entry = |crdt::note::NoteView { user, note, .. }| {
-        let (at, text) = (rfc3339(note.at), note.value.unwrap_or_default());
-        match album.guest_behind(file, note.at, user) {
-            Some(guest) => CommentEntry { user: guest.signature(), at, text: guest.text_of(&text) },
-            None => CommentEntry { user: node.name_of(&user), at, text },
-        }
+    let entry = |comment: crdt::note::NoteView| {
+        let is_answer = answered_link(album, file, &comment).is_some();
+        let guest = album.guest_behind(file, comment.note.at, comment.user);
+        let link = guest.map(|guest| guest.link.to_owned());
+
+        let stored = comment.note.value.unwrap_or_default();
+        let (user, text) = match guest {
+            Some(guest) => (guest.signature(), guest.text_of(&stored)),
+            None => (node.name_of(&comment.user), stored),
+        };
+        CommentEntry { user, at: rfc3339(comment.note.at), text, link, is_answer }
     };
     album.comments(file).into_iter().map(entry).collect()
 }

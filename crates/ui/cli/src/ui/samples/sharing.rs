@@ -178,7 +178,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
         waiting_images: vec![PageImage { hash: HASH.parse().unwrap(), name: HOSTILE_TEXT.into() }],
         comments: 2,
     };
-    let lines = vec![GuestLine { name: "Anna".into(), text: None, at: 1, mine: true }];
+    let lines = vec![GuestLine { name: "Anna".into(), text: None, at: 1, mine: true, is_answer: false }];
     vec![
         ("published link", Reply::new(published.clone())),
         (
