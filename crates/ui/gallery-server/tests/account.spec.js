@@ -1,5 +1,5 @@
 // Looking after the account without a terminal. Who may do so is in peer/tests/doors/gallery/access.rs.
-import { existsSync, mkdirSync, readdirSync, renameSync, writeFileSync } from "node:fs";
+import { existsSync, mkdirSync, renameSync, writeFileSync } from "node:fs";
 import { join } from "node:path";
 
 import { PASSWORD, checkAccessible, expect, makePhotos, newFolder, shot, test as base } from "./harness/index.js";
@@ -145,6 +145,8 @@ test("a backup is made, and restored on a new computer @desktop", async ({ page,
   const name = `<i>Zoë & ${owner.name}`;
   const drive = inWorld("user", name);
   mkdirSync(drive);
+  await owner.run("--no-lan", "connect", "phone");
+  await owner.run("connections", "--end", "all");
   const openDrive = () => press(page, inWorld("user")).then(() => press(page, name));
   await open(owner, "#/safety");
   await press(page, "Choose a drive or folder");
@@ -155,7 +157,8 @@ test("a backup is made, and restored on a new computer @desktop", async ({ page,
   await expect(page.getByRole("listitem").filter({ hasText: "Last backup" })).toContainText(drive);
   renameSync(drive, `${drive}.unplugged`);
   await press(page, "Back up now");
-  await expect(page.getByText("Plug the drive in")).toBeVisible();
+  await expect(page.getByRole("dialog", { name: "Backup" })).toContainText("The last backup is not in");
+  await press(page, "Cancel");
   expect(existsSync(drive)).toBe(false);
   renameSync(`${drive}.unplugged`, drive);
 
@@ -166,11 +169,11 @@ test("a backup is made, and restored on a new computer @desktop", async ({ page,
   await press(page, "Restore a backup");
   await openDrive();
   await press(page, "Go on");
-  await expect(page.getByRole("alert")).toContainText("is no backup");
-  await press(page, readdirSync(drive)[0]);
-  await press(page, "Go on");
+  await expect(page.getByRole("dialog")).toContainText("Guest links have ended.");
   await press(page.getByRole("dialog"), "Go on");
   await seesTheAlbum(page);
+  // No other computer can add to the phone's album, so sharing it needs no yes.
+  await fresh.run("--no-lan", "guest-link", "--album", "camera");
   // Only the restored central server can say so.
   await expect.poll(async () => (await fresh.run("devices")).complete).toBe(true);
   expect(await fresh.run("login", owner.name, "--password-file", inWorld("password"))).toMatchObject({ user: owner.name });

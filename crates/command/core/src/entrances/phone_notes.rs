@@ -69,11 +69,17 @@ pub(super) fn may_be_shared_elsewhere(node: &Snapshot, album: &Album) -> bool {
 pub fn may_be_fed_elsewhere(node: &Node, album: &Album) -> bool {
     // A phone follows its album to a successor, which has no note at first.
     let archives = node.archives_of(album.id()).into_iter().filter_map(|id| node.engine.album(&id));
-    let notes = archives.chain([album]).flat_map(|album| own_notes(node, album));
-    let mut set_ups = notes.filter(|view| view.note.key == SET_UP_FOR_PHONES);
-
-    // A computer that has the album from a vault may never have met the one that wrote the note.
-    set_ups.any(|view| has_other_computers(node) || !node.engine.is_own_actor(&view.id.actor))
+    for album in archives.chain([album]) {
+        for view in own_notes(node, album).iter().filter(|view| view.note.key == SET_UP_FOR_PHONES) {
+            // A computer that has the album from a vault may never have met the one that wrote the note. One that was restored
+            // from a backup writes as another actor, but is the same computer.
+            let writer = album.signer_of(&view.id.header).map(|(_, computer)| computer);
+            if has_other_computers(node) || writer != node.device() {
+                return true;
+            }
+        }
+    }
+    false
 }
 
 /// Those to whom the user has agreed on any computer.

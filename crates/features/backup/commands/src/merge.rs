@@ -61,8 +61,11 @@ impl Command for MergeBackup {
     type Scope = OfHome;
     type Reply = RestoredBackup;
 
-    async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
+    async fn run(mut self, call: Call<'_>) -> Result<Self::Reply> {
         let _ = call.progress.try_send(Progress::new("reading the backup", 0, 0, "nothing"));
+        let chosen = self.dir.clone();
+        self.dir = blocking(move || backup_files::find_backup(&chosen)).await?;
+
         call.node.load_whole_home().await?;
         let mut merge = Box::pin(Merge::begin(call.node, self.dir.clone())).await?;
         search_for_own_albums(call.node, Effort::Now, SEARCH_WAIT).await;
@@ -295,7 +298,7 @@ impl Merged {
         if let Some(computer) = &self.not_revoked {
             let computer = shorten(computer, REASON_COLUMNS);
             notes += &format!(
-                "{computer} made this backup; if that computer is lost, \0/revokeDevice shuts it out\n"
+                "{computer} made this backup; if that computer is lost, \0/revokeDevice ends its access\n"
             );
         }
         Page { out, notes, next: Some("\0/status".to_owned()) }

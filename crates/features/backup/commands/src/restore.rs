@@ -32,7 +32,7 @@ use commands_core::settings::{Settings, restoring};
   calotype restore-backup /media/usb/calotype
   calotype --home ~/attic restore-backup /media/usb/attic")]
 pub struct RestoreBackup {
-    /// Folder of the backup
+    /// Folder of the backup, or the drive that has it
     pub dir: OsString,
 }
 
@@ -279,7 +279,7 @@ impl Show for RestoredBackup {
 
         if !recipients.is_empty() {
             page.notes += &format!(
-                "as on the day of the backup, {}; if you have shut one of them out since, do that again before you add photos\n",
+                "as on the day of the backup, {}; if you have removed or revoked one of them since, do that again before you add photos\n",
                 recipients_text(recipients)
             );
         }

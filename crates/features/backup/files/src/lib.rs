@@ -29,7 +29,7 @@ pub use make::{BackupReport, LackingImage, Purpose, Recovered, make_and_recover,
 pub use merging::Merge;
 pub use recipients::recipients_of;
 pub use rehearsal::{RehearsedBackup, rehearse};
-pub use restore::{RestoreReport, SETTINGS_IN_HOME, is_merge_due, restore};
+pub use restore::{RestoreReport, SETTINGS_IN_HOME, find_backup, is_merge_due, restore};
 
 /// The file with the account's keys, in a home and in a backup.
 const ACCOUNT: &str = "account.json";

@@ -12,7 +12,7 @@ use decoder::explain::ExplainedError as _;
 use messages::{Code, Failure};
 use node::loading::restored::UNFINISHED;
 use serde::{Deserialize, Serialize};
-use store::backup::{Backup, BackupError, DATABASE, FileState, OnProgress, SPARE_DATABASE};
+use store::backup::{Backup, BackupError, DATABASE, FileState, OnProgress, SPARE_DATABASE, is_backup};
 use store::{Blobs, Db, Home, PrivateError, Write};
 
 use crate::central_files;
@@ -69,6 +69,7 @@ pub fn restore(
     central_dir: &Path,
     progress: OnProgress<'_>,
 ) -> Result<RestoreReport, Failure> {
+    let dir = &find_backup(dir)?;
     let backup = open_backup(dir)?;
     let (home, mut report) = begin(&backup, home)?;
 
@@ -87,6 +88,29 @@ pub fn restore(
         finish(&home)?;
     }
     Ok(report)
+}
+
+/// The folder of the backup that is meant. The gallery makes each backup in a folder of its own on the drive that the user chooses,
+/// so `dir` may be that drive. Blocks.
+pub fn find_backup(dir: &Path) -> Result<PathBuf, Failure> {
+    if is_backup(dir) {
+        return Ok(dir.to_owned());
+    }
+
+    // Opening a folder that cannot be listed tells why.
+    let entries = std::fs::read_dir(dir).into_iter().flatten().flatten();
+    let mut backups: Vec<PathBuf> =
+        entries.map(|entry| entry.path()).filter(|path| is_backup(path)).collect();
+    if backups.len() <= 1 {
+        return Ok(backups.pop().unwrap_or_else(|| dir.to_owned()));
+    }
+
+    backups.sort();
+    let name_of = |path: &PathBuf| path.file_name().unwrap_or_default().to_string_lossy().into_owned();
+    let names: Vec<String> = backups.iter().map(name_of).collect();
+    let message =
+        format!("{} has several backups: {}", dir.display(), terminal::human::list_names(&names, 10));
+    Err(Failure::new(Code::Ambiguous, message, "choose one of these folders"))
 }
 
 pub(super) fn open_backup(dir: &Path) -> Result<Backup, Failure> {

@@ -22,15 +22,18 @@ export const lackingNote = (images) =>
     h("p", { class: "muted" }, images.slice(0, NAMES_SHOWN).map(({ name }) => name).join(", ")),
   ];
 
-/** Asks for a drive, on which each computer gets a folder of its own. */
-async function chooseTarget() {
+/**
+ * Asks for a drive, on which each computer gets a folder of its own.
+ * @param {string} [reason] Why it asks, if the user did not.
+ */
+async function chooseTarget(reason) {
   const submit = async (/** @type {Record<string, string>} */ values) => {
     const [{ devices }, { folder }] = await Promise.all([home.run("devices"), chosenFolder(values)]);
     // Not `calotype-backup-…`: a file of such a name marks the folder that it is in as a backup.
     const name = `backup-calotype-${devices[0].device.slice(0, 6)}`;
     return lastPart(folder) === name ? { folder } : { folder, name };
   };
-  return formDialog({ title: t("Backup"), fields: folderField({ isForCopy: true }), yes: t("Back up now"), submit });
+  return formDialog({ title: t("Backup"), fields: [reason && h("p", null, reason), folderField({ isForCopy: true })], yes: t("Back up now"), submit });
 }
 
 /** The newest comes first. @param {Health} health */
@@ -73,7 +76,15 @@ export function backupSection(me, reload) {
     if (isComplete) toast(backupsOf(health)[0]?.is_separate ? t("The backup is complete") : t("The backup is made, but it is on this computer’s own disk"));
   }
 
-  const again = button({ label: t("Back up now"), onClick: () => backUp({ folder: lastFolder }).catch(showError) });
+  /** Its drive may be away, or the folder may have been deleted. The list of drives shows which. */
+  async function backUpAgain() {
+    await backUp({ folder: lastFolder }).catch(async (failure) => {
+      if (failure.reason?.kind !== "missing_folder") throw failure;
+      await backUp(await chooseTarget(t("The last backup is not in {folder}.", { folder: lastFolder })));
+    });
+  }
+
+  const again = button({ label: t("Back up now"), onClick: () => backUpAgain().catch(showError) });
   const choose = button({ label: t("Choose a drive or folder"), onClick: () => chooseTarget().then(backUp).catch(showError) });
 
   /** @param {Health} health */

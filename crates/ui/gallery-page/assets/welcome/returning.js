@@ -121,6 +121,7 @@ async function restore(values) {
   if (!user) throw new Error(`${damage} ${t("Use your recovery words")}`);
   await tellOfReturn([
     h("p", null, t("This computer takes the place of the one that made the backup. Do not use calotype on both.")),
+    h("p", null, t("Guest links have ended. Phones and TVs have to be connected again.")),
     damaged.length > 0 && h("p", { class: "problem" }, damage),
     lackingNote(lacking),
     uncoveredNotes(household),
@@ -137,5 +138,5 @@ export const WAYS_BACK = [
     submit: (values, options) => run("link", values, options),
   },
   { title: t("Use your recovery words"), text: t("Your computer is lost, and you have the 24 words."), icon: "key", fields: recoveryFields, submit: recover },
-  { title: t("Restore a backup"), text: t("Plug in its drive, and choose the backup’s folder."), icon: "storage", fields: folderField, submit: restore },
+  { title: t("Restore a backup"), text: t("Plug in its drive, and choose it."), icon: "storage", fields: folderField, submit: restore },
 ];

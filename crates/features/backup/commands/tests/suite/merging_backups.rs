@@ -53,6 +53,23 @@ fn add_vault(world: &World, alice: &Home<'_>) {
     alice.ok(&["sync", "--timeout", "30s"]);
 }
 
+#[test]
+fn the_one_backup_on_a_drive_is_found_and_two_are_named() {
+    let world = World::new();
+    let alice = begin(&world);
+    fs::create_dir_all(world.path("drive").join("letters")).unwrap();
+    alice.ok(&["backup", "drive/first"]);
+
+    let new = world.home("new");
+    new.ok(&["restore-backup", "drive"]);
+    assert!(has_file(&world, "new", 1));
+    alice.ok(&["restore-backup", "drive"]);
+
+    alice.ok(&["backup", "drive/second"]);
+    let refused = world.home("third").run(&["restore-backup", "drive"], "");
+    assert!(refused.code != 0 && refused.err.contains("several backups: first"), "{refused:?}");
+}
+
 fn is_member(home: &Home<'_>, user: &str) -> bool {
     let members = home.json(&["members", "--album", "trip"])["members"].take();
     members.as_array().unwrap().iter().any(|member| member["user"] == user && member["role"] != "none")
@@ -74,7 +91,7 @@ fn after_a_theft_the_backup_brings_every_album_and_the_thief_gets_nothing() {
 
     let desk = world.home("desk");
     let recovered = desk.run(&RECOVER, "");
-    assert!(recovered.err.contains("strip_gps is off"), "{recovered:?}");
+    assert!(recovered.err.contains("the location in photos"), "{recovered:?}");
     desk.ok(&REVOKE);
     let device = fs::read(world.path("desk/account.json")).unwrap();
 
