@@ -2,6 +2,8 @@
 //!
 //! Effects of `vaults`: moves a file, ends a file.
 
+use std::sync::Arc;
+
 use node::custody::{Custody, Losses};
 use terminal::time::date_and_time;
 use vault_sync::HasVaults as _;
@@ -20,6 +22,7 @@ const LOST_NAMED: usize = 5;
 /// List the album's vaults, what each lacks, and who has read it
 ///
 /// --check downloads everything in each vault, and repairs what is missing or damaged. It fails as long as a photo is lost.
+/// After any damage it also checks the other albums in that place.
 ///
 /// --tidy deletes the files that a purge or a merge has replaced. If another program syncs the vault's folder, let it
 /// finish first. --tidy also deletes the leftovers of interrupted uploads, if an earlier --tidy saw them at least 30 days
@@ -119,8 +122,20 @@ impl Command for Vaults {
         }
 
         let mut results = BTreeMap::new();
+        let mut suspects: BTreeMap<_, Arc<Vault>> = BTreeMap::new();
         for vault in vaults {
-            results.insert((vault.album(), vault.id), self.attend_to(&vault, call.progress).await);
+            let result = self.attend_to(&vault, call.progress).await;
+            if !self.all_albums && has_found_damage(&result) {
+                suspects
+                    .extend(vault.neighbours().into_iter().map(|other| ((other.album(), other.id), other)));
+            }
+            results.insert((vault.album(), vault.id), result);
+        }
+
+        // What has hit one album may have hit all in that place.
+        let check_all = Vaults { all_albums: true, check: true, ..Vaults::default() };
+        for (key, vault) in &suspects {
+            results.insert(*key, check_all.attend_to(vault, call.progress).await);
         }
 
         let ids = albums.iter().map(|(_, id)| *id).collect();
@@ -150,6 +165,16 @@ impl Command for Vaults {
             }
             if !self.all_albums {
                 list.album = name;
+            }
+        }
+
+        if !suspects.is_empty() {
+            for (name, album) in check_all.albums(None, call.node).await? {
+                let statuses = crate::statuses(call.node, album).await?.into_iter();
+                for (id, status) in statuses.filter(|(id, _)| suspects.contains_key(&(album, *id))) {
+                    let damaged = results[&(album, id)].as_ref().ok().and_then(|counts| counts.0);
+                    list.vaults.push(VaultStatus { album: Some(name.clone()), damaged, ..status });
+                }
             }
         }
 
@@ -210,6 +235,13 @@ impl Vaults {
             let _ = vault.look().await;
         }
         Ok((damaged?, tidied))
+    }
+}
+
+fn has_found_damage(result: &Result<Counts>) -> bool {
+    match result {
+        Ok((damaged, _)) => *damaged > Some(0),
+        Err(failure) => failure.code == Code::Damaged,
     }
 }
 
@@ -285,6 +317,7 @@ fn details(vault: &VaultStatus) -> Vec<(String, String)> {
     let if_any = |count: u64, text: &str| (count > 0).then(|| files(count) + text);
     let when = |time: &Option<String>| Some(time.as_deref().map_or("never".to_owned(), date_and_time));
     let lines = [
+        ("album", vault.album.clone()),
         ("hint", vault.error.as_ref().map(|it| it.hint.clone())),
         ("LOST", (vault.lost_files > 0).then(|| lost_text(vault))),
         ("place", vault.place.clone()),

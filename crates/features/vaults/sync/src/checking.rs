@@ -63,7 +63,14 @@ impl Vault {
 
     pub(super) async fn keep_checking(&self) {
         loop {
-            tokio::time::sleep(CHECK_PAUSE).await;
+            if tokio::time::timeout(CHECK_PAUSE, self.damage_nearby.notified()).await.is_ok() {
+                self.handle.running_commands.wait_for_pause().await;
+                self.ask_for_listing();
+                if self.load().await.is_ok() {
+                    self.list_packs_if_due().await;
+                }
+                continue;
+            }
 
             let now = clock_ms();
             let checked_at = self.choices().checked;

@@ -54,9 +54,20 @@ impl PackFaults {
 impl Vault {
     /// Notes that a pack is damaged, so that the log calls it lost. It does not give `blobs`, but may still give others.
     pub(super) fn note_damaged(&self, pack: Name, blobs: impl IntoIterator<Item = BlobHash>) {
-        let state = &mut *self.state();
-        state.progress.faults.damaged.entry(pack).or_default().extend(blobs);
-        state.unlogged.news.lost.insert(pack);
+        let is_first = {
+            let state = &mut *self.state();
+            let is_first = state.progress.faults.damaged.is_empty();
+            state.progress.faults.damaged.entry(pack).or_default().extend(blobs);
+            state.unlogged.news.lost.insert(pack);
+            is_first
+        };
+
+        // What has hit one album may have hit all in that place.
+        if is_first {
+            for neighbour in self.neighbours() {
+                neighbour.damage_nearby.notify_one();
+            }
+        }
     }
 
     /// Lists all packs anew.

@@ -53,6 +53,8 @@ pub struct Vault {
     pub(super) turn: tokio::sync::Mutex<()>,
     pub(super) loaded: OnceCell<()>,
     pub(super) new_offers: Notify,
+    /// Another vault of its storage has found damage.
+    pub(super) damage_nearby: Notify,
     pub(super) last_stock: tokio::sync::Mutex<LastStock>,
 }
 
@@ -177,6 +179,7 @@ impl Vault {
             turn: Default::default(),
             loaded: OnceCell::new(),
             new_offers: Notify::new(),
+            damage_nearby: Notify::new(),
             last_stock: Default::default(),
         }
     }
@@ -184,6 +187,13 @@ impl Vault {
     /// The album that it holds.
     pub fn album(&self) -> AlbumId {
         self.album
+    }
+
+    /// The vaults of other albums on the same server, or beside it in one folder. The caller must not hold the state.
+    pub fn neighbours(&self) -> Vec<Arc<Vault>> {
+        let mut vaults = self.handle.vaults().all();
+        vaults.retain(|other| other.album != self.album && Arc::ptr_eq(&other.storage, &self.storage));
+        vaults
     }
 
     /// Whether it has nothing to tell that is worth waiting for: it was read a moment ago, has been tried since `since_ms`, or is

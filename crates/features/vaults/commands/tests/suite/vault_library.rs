@@ -22,6 +22,33 @@ fn packs_in(folder: &Path) -> Vec<std::path::PathBuf> {
 }
 
 #[test]
+fn damage_in_one_album_starts_the_check_of_all_in_that_place() {
+    let world = World::new();
+    let alice = begin(&world);
+    let stick = world.path("stick");
+    std::fs::create_dir(&stick).unwrap();
+    alice.ok(&["add-image", "photo1.bmp"]);
+    add_album(&alice, "private", "photo2.bmp");
+    alice.ok(&["add-vault", "stick", "--all-albums"]);
+
+    let check = || alice.json(&["vaults", "--check", "--album", "holidays"])["vaults"].take();
+    assert_eq!(check().as_array().unwrap().len(), 1);
+
+    // The files keep their lengths, so only a check that reads them finds this.
+    for pack in packs_in(&stick) {
+        let length = pack.metadata().unwrap().len() as usize;
+        std::fs::write(pack, vec![0; length]).unwrap();
+    }
+    let vaults = check();
+    assert_eq!(vaults[1]["album"], "private", "{vaults}");
+    assert!(vaults[1]["damaged"].as_u64() > Some(0), "{vaults}");
+
+    let new = world.home("new");
+    new.ok(&recover_from("stick"));
+    assert_has(&world, &new, "private", "photo2.bmp");
+}
+
+#[test]
 fn earlier_later_and_single_albums_come_back_by_one_command() {
     let world = World::new();
     let alice = begin(&world);
