@@ -48,6 +48,9 @@ def log_in(it: Browser, name: str) -> None:
     it.until("the way in", "document.querySelector('#enter')?.hidden === false")
     it.eval(f"document.querySelector('#user').value = {json.dumps(name)}; document.querySelector('#password').value = 'secret'")
     it.click("#enter button")
+    it.until("an answer to the login", "document.querySelector('#ask').open || !document.querySelector('main').hidden")
+    if it.eval("document.querySelector('#ask').open"):
+        it.click("#remove")
     it.until("the drop zone", "!document.querySelector('main').hidden")
 
 

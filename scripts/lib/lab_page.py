@@ -91,7 +91,11 @@ def main(program, profile, url, shots, music, *pictures):
         it.until("the way in", "document.querySelector('#enter')?.hidden === false")
         it.shoot(shots, "login")
         it.eval("document.querySelector('#user').value = 'Änne'; document.querySelector('#password').value = 'geheim ✓'")
-        it.click("#enter button")
+        # After a no there is still no account.
+        for button in ("#keep", "#remove"):
+            it.click("#enter button")
+            it.until("a new name is asked about", "document.querySelector('#ask[open]')?.innerText.includes('no account Änne')")
+            it.click(button)
         it.until("the drop zone", "!document.querySelector('main').hidden")
         it.until("a worker", "document.querySelector('#workers').innerText.startsWith('1 worker')")
 

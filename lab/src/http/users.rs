@@ -42,8 +42,13 @@ async fn check_login(lab: Lab, request: Request) -> Result<Response> {
     let secure = if is_https { "; Secure" } else { "" };
     let earlier =
         token_in_cookie(request.headers()).filter(|_| is_from_web_page(request.headers())).map(str::to_owned);
+    let asks_first = request.uri().query() == Some("ask");
     let user = lab.name_as_stored(&user).await?;
     let is_new = may_create_account && !lab.account_names().await?.contains(&user);
+    // A mistyped name would give an empty account, in which the work seems lost. So the page asks first.
+    if is_new && asks_first {
+        return Ok(StatusCode::NO_CONTENT.into_response());
+    }
     let remark = password.remark().filter(|_| is_new);
     let token = lab.login(&user, password, may_create_account).await?;
     // A browser has one login. Nobody could end the one whose cookie is replaced now.

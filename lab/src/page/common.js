@@ -154,13 +154,15 @@ export function requestButton(text, method, path, question = '') {
 }
 
 /**
- * Asks whether something is to be removed.
+ * Asks a question; by default whether something is to be removed.
  * @param {string} question
  * @returns {Promise<boolean>}
  */
-function ask(question) {
+export function ask(question, yes = 'Remove', no = 'Keep it') {
   const dialog = /** @type {HTMLDialogElement} */ (byId('ask'));
   byId('question').textContent = question;
+  byId('remove').textContent = yes;
+  byId('keep').textContent = no;
   dialog.returnValue = '';
   byId('keep').onclick = () => dialog.close();
   byId('remove').onclick = () => dialog.close('remove');

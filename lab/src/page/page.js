@@ -1,7 +1,7 @@
 // The page of the job service: logging in, choosing files and a filter, and keeping the lists up to date.
 
 import { backgroundFile, markBackground, offerBackgrounds } from './background.js';
-import { askForRefresh, byId, eventHandler, findUser, loadJson, logOut, makeElement, pageEvents, reportError, sendRequest, showError } from './common.js';
+import { ask, askForRefresh, byId, eventHandler, findUser, loadJson, logOut, makeElement, pageEvents, reportError, sendRequest, showError } from './common.js';
 import { isSong, refreshSongs, uploadSong } from './music.js';
 import { readSample, showPreview } from './preview.js';
 import { listStyles, markStyle } from './styles.js';
@@ -27,7 +27,12 @@ byId('enter').addEventListener('submit', eventHandler(async () => {
   // btoa takes only bytes, so encode the text first: names need not be ASCII.
   const bytes = new TextEncoder().encode(`${byId('user').value}:${byId('password').value}`);
   const pair = btoa(String.fromCharCode(...bytes));
-  const answer = await sendRequest('login', { method: 'POST', headers: { Authorization: `Basic ${pair}` } });
+  const login = { method: 'POST', headers: { Authorization: `Basic ${pair}` } };
+  let answer = await sendRequest('login?ask', login);
+  if (answer.status === 204) {
+    if (!(await ask(`There is no account ${byId('user').value}. Make it?`, 'Make it', 'Cancel'))) return;
+    answer = await sendRequest('login', login);
+  }
   const { warning = '' } = await answer.json();
   byId('password').value = '';
   if (!(await findUser())) throw new Error('the browser has not kept the login (allow cookies for this page)');
