@@ -63,6 +63,7 @@ test("a page whose pairing is ended says so @desktop", async ({ page, open, caro
   await expect(page.getByText("(this one)")).toBeVisible();
   for (const { id } of (await carol.run("browsers")).browsers) await carol.run("browsers", "--end", id);
   await expect(page.getByText("This browser is no longer connected")).toBeVisible();
+  await expect(page.getByRole("main")).toHaveCount(0);
   await shot(page, "unpaired");
 });
 

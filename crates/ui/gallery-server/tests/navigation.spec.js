@@ -48,7 +48,7 @@ test("the bar never changes, and an album has tabs", async ({ page, open, alice,
   await shot(page, "settings");
   await goBySettings(page, "Phones and browsers");
   await expect(page.getByRole("heading", { name: "Phone backup and folders" })).toBeVisible();
-  await expect(page.getByRole("button", { name: "Connect a phone" })).toBeVisible();
+  await expect(page.getByRole("button", { name: "Back up a phone" })).toBeVisible();
   await expect(markedInBar(page)).toHaveText("Settings");
   await goBySettings(page, "Keyboard shortcuts");
   await expect(page.getByRole("dialog", { name: "Keyboard shortcuts" })).toBeVisible();

@@ -155,7 +155,7 @@ test("an upload goes on after a cut, a crash of the node and a reload @phone", a
   await holds[2].reached.promise;
   await page.reload();
   holds[2].released.resolve();
-  await says("An upload broke off");
+  await says("An upload was interrupted");
   await shot(page, "upload-broke-off");
   await choose([film], panel.getByRole("button", { name: "Choose them again" }));
   await says("Added 1 file");
@@ -269,7 +269,7 @@ test("of a dropped export, what was hidden or deleted is named and never sent @d
   await says("Added 2 files");
   expect(pieces.map(({ name }) => name).sort()).toEqual(["Liked.jpg", "apples.jpg"]);
   for (const name of ["hidden.jpg", "deleted.jpg", "gone(1).jpg"]) await expect(panel.getByRole("list", { name: "Not added" })).toContainText(name);
-  await panel.getByText("Words of 1 file did not come along").click();
+  await panel.getByText("Captions and tags of 1 file were not imported").click();
   await expect(panel.getByRole("list", { name: "Not understood" })).toHaveText("apples.xmp: its XMP is damaged");
   await shot(page, "upload-private");
   const { images } = await album.run(alice, "get-images");

@@ -82,8 +82,12 @@ function showBanner(iconName, title, text) {
 const showAway = () => showBanner("offline", t("calotype does not answer."), t("This page goes on automatically when it is back."));
 
 function showEnded() {
-  if (followsNews) showBanner("lock", t("This browser is no longer connected."), t("Open calotype on the computer to connect it again."));
-  else showBanner("lock", t("This link has ended."), t("Ask whoever sent it for a new one."));
+  if (!followsNews) return showBanner("lock", t("This link has ended."), t("Ask whoever sent it for a new one."));
+
+  // A lost phone is unpaired so that its finder sees no photos.
+  for (const part of document.querySelectorAll("dialog, main, nav")) part.remove();
+  document.title = "calotype";
+  showBanner("lock", t("This browser is no longer connected."), t("Open calotype on the computer to connect it again."));
 }
 
 function goOn() {

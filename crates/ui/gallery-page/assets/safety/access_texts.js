@@ -1,17 +1,18 @@
 // Words the receipts of removals and revocations, and the warnings about who may still get photos that are not meant for them.
 
-import { t, tn } from "../core/language.js";
+import { t } from "../core/language.js";
 import { listed } from "../core/text.js";
 
 /** @import { AccessReport, ShutOutReceipt, UnrevokedPerson, VoidRemoval } from "../../replies.js" */
 /** @import { Finding } from "./verdict.js" */
 
-/** On how many computers somebody is shut out. @param {ShutOutReceipt} receipt */
-function receiptTitle({ who, album, computers, not_heard: notHeard, passed_on_to: passedOnTo }) {
-  const values = { who, album: album ?? "", heard: computers - notHeard.length };
-  if (passedOnTo) return t("{who} is shut out on {heard} computers, which pass it on to the others", values);
-  if (album === null) return tn(computers, "{who} is shut out on {heard} of {n} computer", "{who} is shut out on {heard} of {n} computers", values);
-  return tn(computers, "{who} is shut out of {album} on {heard} of {n} computer", "{who} is shut out of {album} on {heard} of {n} computers", values);
+/** @param {ShutOutReceipt} receipt */
+function receiptTitle(receipt) {
+  const { who, album, passed_on_to: passedOnTo } = receipt;
+  const title = album === null ? t("{who} is shut out", { who }) : t("{who} is removed from {album}", { who, album });
+
+  const isKnownToAll = !passedOnTo && receiptWarnings(receipt).length === 0;
+  return isKnownToAll ? title : t("{what}, but not all computers may know it yet", { what: title });
 }
 
 /** @param {ShutOutReceipt} receipt */

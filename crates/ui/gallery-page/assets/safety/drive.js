@@ -62,6 +62,6 @@ export function driveAction(me, reload) {
   }
 
   const keep = button({ label: t("Keep a copy on a drive"), icon: "storage", kind: "primary", onClick: () => keepCopy().catch(showError) });
-  const about = h("p", { class: "muted" }, t("This makes a vault: an encrypted copy of all your albums, which calotype keeps up to date whenever the drive is connected."));
+  const about = h("p", { class: "muted" }, t("An encrypted copy of all albums (a vault), updated whenever the drive is connected."));
   return h("div", { class: "column" }, h("div", { class: "safety-action" }, keep, about), note);
 }

@@ -49,7 +49,7 @@ const pairPhone = oneAtATime(async () => {
 /** @type {(browser: Browser & {isThis: boolean}, reload: () => unknown) => HTMLElement} */
 function browserRow({ id, name, phone, address, served, first_seen: first, last_seen: last, until, isThis }, reload) {
   const end = async () => {
-    const text = t("It loses the gallery at once, and needs a new link to come back. No photo is deleted.");
+    const text = t("It can no longer open your albums. No photo is deleted.");
     if (!(await confirm({ title: t("Unpair {name}?", { name }), text, yes: t("Unpair"), danger: true }))) return;
     const isEnded = await change(home, home.post("api/browsers/end", { id }), t("{name} is not paired any more", { name }));
     if (isEnded && isThis) location.reload();

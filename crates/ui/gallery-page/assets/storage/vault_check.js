@@ -51,7 +51,7 @@ export async function checkVaults(api, { allAlbums = false } = {}) {
   let failure = null;
   try {
     const fields = { check: true, all_albums: allAlbums };
-    ({ vaults } = await withProgress(t("Reading the vaults back"), (options) => api.run("vaults", fields, null, options)));
+    ({ vaults } = await withProgress(t("Checking the vaults"), (options) => api.run("vaults", fields, null, options)));
   } catch (error) {
     // A check that leaves something unrepaired fails, and still tells how each vault stands.
     vaults = /** @type {import("../core/api.js").ApiError} */ (error).reply?.vaults;

@@ -112,7 +112,7 @@ export function vaults({ api, me, signal }) {
     for (const element of care) element.hidden = all.every(({ state }) => state === "unused");
   }
 
-  const about = t("A vault keeps your albums encrypted on a USB drive or in storage that you already have, so they outlive every computer. If you share it, photos also reach members who are never online together.");
+  const about = t("A vault is an encrypted copy on a drive or in cloud storage. A shared one also brings photos to members while you are offline.");
   const element = h("section", { class: "card column", "aria-label": t("Vaults") }, h("h2", null, t("Vaults")), h("p", { class: "muted" }, about), list, h("div", { class: "row" }, add, care));
   return { element, load };
 }

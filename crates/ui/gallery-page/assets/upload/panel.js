@@ -126,7 +126,7 @@ export function showSummary({ added, known, failed, unread, left, undoable, albu
       h(
         "details",
         null,
-        h("summary", null, tn(unread.size, "Words of {n} file did not come along", "Words of {n} files did not come along")),
+        h("summary", null, tn(unread.size, "Captions and tags of {n} file were not imported", "Captions and tags of {n} files were not imported")),
         list(t("Not understood"), [...unread], (line) => h("bdi", null, line)),
       ),
     failed.length > 0 && [
@@ -147,10 +147,10 @@ export function showSummary({ added, known, failed, unread, left, undoable, albu
 export function showBrokenOff(left, { onChoose, onClose }) {
   show(
     "upload",
-    t("An upload broke off"),
+    t("An upload was interrupted"),
     closeButton(onClose),
     h("p", { class: "muted" }, tn(left, "{n} file is missing.", "{n} files are missing."), " ", t("Choose all the same ones again: what has arrived is not sent twice.")),
     h("div", { class: "row" }, button({ label: t("Choose them again"), kind: "primary", onClick: onChoose })),
   );
-  return () => title.textContent === t("An upload broke off") && close();
+  return () => title.textContent === t("An upload was interrupted") && close();
 }

@@ -12,7 +12,7 @@ import { VisitorApi } from "./routes.js";
 const REASONS = {
   "original-removed": t("Its original was removed."),
   "edit-removed": t("Its edit was removed. Choose in the photo's details what is shown."),
-  "beneath-edit": t("It may show what an edit leaves out. After edits made apart, choose one in the photo's details."),
+  "beneath-edit": t("It may show what an edit leaves out. If edits conflict, choose one in the photo's details."),
   "hidden-elsewhere": t("Another album hides a part of it."),
   waiting: t("A visitor has sent it, and it waits to be approved."),
 };
