@@ -1,11 +1,13 @@
 //! Decides whether this device follows a successor, and whether it may begin one.
 //!
 //! An album gets one successor for each heir. With two, the members would stay in the first and the heir would move to the second.
-//! So a computer begins one only if it can tell that the user's other computers have not.
+//! So a computer begins one only if it can tell that the user's other computers have not. If it was wrong, the heir's last offer
+//! says which of the two is meant.
 
 use std::collections::BTreeSet;
 
 use crdt::Album;
+use crdt::fact::Role;
 use crdt::id::{AlbumId, PublicKey};
 use crdt::succession::{Following, Step};
 
@@ -44,7 +46,25 @@ impl Engine {
 
         let mut steps = following.steps_in(album, &self.proved_successors(album.id()), at_ms);
         steps.retain(|step| !follows_removed_heir(step));
+        steps.extend(self.renewed_offer(album, at_ms));
         steps
+    }
+
+    /// Offers the user's successor again, if their last offer is of a second one that they do not use.
+    fn renewed_offer(&self, album: &Album, at_ms: u64) -> Option<Step> {
+        let own = &self.me.as_ref()?.author.certificate;
+        let me = own.user();
+        let old = self.album(&album.continues()?)?;
+        let offers_another = old.offers().iter().any(|offer| offer.by == me && offer.next != album.id());
+        if album.owner() != Some(me) || !offers_another {
+            return None;
+        }
+
+        // The old album has the choices of both computers. By these only one of the two writes, or they would take turns for ever.
+        let is_chosen = old.followers().get(&me) == Some(&album.id());
+        let would_count = self.members(old).may_from(own, Role::Viewer);
+        (is_chosen && would_count)
+            .then(|| Step::Write { album: old.id(), statement: old.offer(album, at_ms) })
     }
 
     /// Checks that the user has no successor of an album, other than the one that is `begun` here.

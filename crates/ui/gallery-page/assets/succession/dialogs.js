@@ -148,7 +148,7 @@ function offerCard(offer, isChoice) {
     h("p", null, t("{who} would own it in place of {former}.", { who: nameOf(offer.owner), former: formerOwner })),
     Boolean(offer.was_deleted) && h("p", { class: "problem" }, t("{who} has deleted it.", { who: formerOwner })),
     Boolean(offer.is_deleted) && h("p", { class: "problem" }, t("{who} has deleted it.", { who: nameOf(offer.owner) })),
-    !offer.handed_over && !offer.goes_back && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
+    !offer.handed_over && !offer.goes_back && offer.owner !== offer.former_owner && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
     offer.left_out.length ? h("p", { class: "problem" }, t("Left out: {names}", { names: namesOf(offer.left_out) })) : h("p", null, t("Nobody is left out.")),
     Boolean(offer.lacks) && h("p", { class: "problem" }, t("Photos that it lacks: {count}", { count: String(offer.lacks) })),
     offer.left_behind && checkbox(keepField(offer.album_id), tn(offer.left_behind.length, "Keep it in a new album of my own", "Keep them in a new album of my own"), true),

@@ -88,6 +88,10 @@ function describe(group) {
       return { text: t("{who} is no longer a member under the former owner, but gets what you add to {albums}.", { who, albums }), label: t("Go back"), run: goAlong };
     case "other-heir-named":
       return { text: t("You went along with somebody else, but {who} was named as the new owner of {albums}.", { who, albums }), label: t("See the offer"), run: goAlong };
+    case "continued-twice": {
+      const text = t("{who} uses another album in place of {albums}, so you do not get each other’s new photos.", { who, albums });
+      return first.next_id ? { text, label: t("See the offer"), run: goAlong } : { text };
+    }
     case "removed":
       return { text: t("{who} was removed under the former owner, but is still in {albums}.", { who, albums }), label: t("Members"), run: async () => go(`#/album/${first.album_id}/members`) };
     case "member-behind":

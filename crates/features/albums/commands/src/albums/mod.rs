@@ -1,6 +1,7 @@
 //! Commands about an album as a whole: they list, create, enter, leave, rename, describe and delete albums.
 
 pub mod about;
+mod continued_twice;
 pub mod create_album;
 pub mod delete_album;
 pub mod describe_album;

@@ -6,6 +6,7 @@ use node::custody::Custody;
 use node::invitations::links::{LinkState, links_of};
 use node::space::{IfUnreadable, Space};
 
+use super::continued_twice;
 use super::succession_texts::{SuccessionKind as Kind, SuccessionNote};
 use commands_core::common::holders::gone_on_from;
 use commands_core::entrances::AlbumAudience;
@@ -55,9 +56,10 @@ pub fn quick(node: &Snapshot) -> Vec<SuccessionNote> {
         notes.extend(of_hand_over(node, album));
         notes.extend(of_late_members(node, album));
 
-        // It takes the place of the note about the same offer.
-        if let Some(warning) = super::heir_warning::warning(node, album) {
-            notes.retain(|note| note.next_id != warning.next_id);
+        // Each takes the place of the note about the same offer.
+        let of_twins = continued_twice::notes(node, album);
+        for warning in of_twins.into_iter().chain(super::heir_warning::warning(node, album)) {
+            notes.retain(|note| note.next_id.is_none() || note.next_id != warning.next_id);
             notes.push(warning);
         }
     }
@@ -255,7 +257,8 @@ fn of_late_members(node: &Snapshot, album: &Album) -> Vec<SuccessionNote> {
 fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<SuccessionNote> {
     let me = node.user()?;
     let is_heir = album.owner() == Some(me) && album.continues() == Some(archive.id());
-    let concerns_me = |adder: UserId| adder == me || (is_heir && album.lists(&adder));
+    let owns_both = album.owner() == Some(me) && continued_twice::are_twins(album, archive);
+    let concerns_me = |adder: UserId| adder == me || ((is_heir || owns_both) && album.lists(&adder));
 
     let missing = archive.entry_refs().filter(|entry| !album.names_blob(&entry.file()));
     let mut files: BTreeSet<BlobHash> =
@@ -274,9 +277,18 @@ fn of_photos_behind(node: &Snapshot, archive: &Album, album: &Album) -> Option<S
     let photos = human::files(files.len() as u64);
     let text =
         format!("the old album {} has {photos} that {} lacks", node.name_with_owner(archive), album.name());
-    let fix = match is_heir {
-        true => format!("\0/continueAlbum --album {} brings them along", quote_if_needed(album.name())),
-        false => format!("\0/getImages --album {} shows them", human::short_id(&archive.id().hex())),
+    let (name, archive_id) = (quote_if_needed(album.name()), human::short_id(&archive.id().hex()));
+    let fix = if is_heir {
+        format!("\0/continueAlbum --album {name} brings them along")
+    } else if owns_both {
+        let entry = archive.entry_refs().find(|entry| files.contains(&entry.file()))?;
+        let adder = node.name_of(&entry.user());
+        format!(
+            "\0/copyImage --album {archive_id} --to {name} --by {} copies that member's",
+            quote_if_needed(&adder)
+        )
+    } else {
+        format!("\0/getImages --album {archive_id} shows them")
     };
     Some(note(Kind::StayedBehind, album, node.name_of(&archive.owner()?), text, fix))
 }

@@ -49,6 +49,8 @@ pub enum SuccessionKind {
     HeirRemoved,
     /// This user has followed one heir, but the owner has named `user`, whose album is `next_id`.
     OtherHeirNamed,
+    /// One heir has continued an album twice, and `user` uses the other successor. It is `next_id` if this user should go there.
+    ContinuedTwice,
 }
 
 impl SuccessionKind {
@@ -116,6 +118,7 @@ impl FollowedAlbum {
         let word = match (self.handed_over, &self.owner_heard) {
             _ if self.goes_back => "keeps the later album, and you go back to an earlier one".to_owned(),
             _ if self.was_deleted => "has deleted it".to_owned(),
+            _ if owner == former => "owns both albums".to_owned(),
             (true, _) => "has handed it over".to_owned(),
             (false, None) => "has not handed it over".to_owned(),
             (false, Some(time)) => {

@@ -8,7 +8,7 @@ use testkit::vaults::assert_fails;
 use testkit::{Home, Up, World, accounts, wait_for};
 
 /// Alice has named Bob as her heir, and all know that. All are off.
-fn named<'a>(world: &'a World, users: &[&str]) -> Home<'a> {
+pub(crate) fn named<'a>(world: &'a World, users: &[&str]) -> Home<'a> {
     let peers = world.trip(users);
     let alice = world.home("alice");
     alice.ok(&["set-role", "bob", "owner", "--password-file", "pw"]);
@@ -122,7 +122,7 @@ fn fsck_does_not_miss_a_photo_of_the_trash_that_the_heir_never_had() {
     assert!(run.code == 1 && said.contains("own.bmp") && !said.contains("never.bmp"), "{run:?}");
 }
 
-const NO_CENTRAL: [&str; 2] = ["--central", "127.0.0.1:1"];
+pub(crate) const NO_CENTRAL: [&str; 2] = ["--central", "127.0.0.1:1"];
 
 #[test]
 fn without_a_central_the_heir_continues_only_while_his_other_computer_is_on() {
@@ -326,6 +326,7 @@ fn the_link_of_a_curator_reads_nothing_new_where_his_demotion_has_been_heard() {
     bob.ok(&["add-vault", "stick"]);
     carol.ok(&["add-vault", "stick"]);
     let link = bob.ok(&["invite", "--link"]);
+    add_photo(&world, &carol, "wood.bmp", 3);
     world.sync(&users);
     end_all(peers);
 
@@ -343,7 +344,12 @@ fn the_link_of_a_curator_reads_nothing_new_where_his_demotion_has_been_heard() {
         carol.json(&["holders", "lake.bmp"])["images"][0]["vaults"].get(0).cloned()
     });
 
+    // Her copy lacks the photo before the demotion, and so the demotion. By that copy the link is open.
+    assert_eq!(carol.names(), ["wood.bmp", "lake.bmp"]);
+
+    // The link works, and reads what was written before the news.
     let dave = world.home("dave");
-    dave.run(&["join", link.trim(), "--user", "dave", "--password-file", "pw", "--vault", "stick"], "");
+    dave.ok(&["join", link.trim(), "--user", "dave", "--password-file", "pw", "--vault", "stick"]);
     assert_stays_out(&world, "dave", "lake.bmp", 2);
+    assert_eq!(dave.names(), ["wood.bmp"]);
 }

@@ -4,6 +4,7 @@
 #![allow(clippy::unwrap_used, clippy::expect_used, clippy::panic, missing_docs, reason = "tests")]
 #![allow(clippy::disallowed_methods, reason = "tests delete their own files")]
 
+mod continued_twice;
 mod hand_overs;
 mod heard_news;
 mod heirs;
