@@ -1,21 +1,21 @@
 # Copied from three terminals of 80 columns, without the recovery words. It has folded lines, news, ids and times.
 
-calotype 0.3.0, home ~/alice. /help lists the commands, Ctrl-D ends.
-Type /register NAME to begin, or /join CODE if a friend gave you a code.
+calotype 0.3.0, home ~/alice
+Type /register NAME, /join CODE, or /help
 calotype > /register alice
 Password of alice:
 The same again:
 registered alice
 Next: /createAlbum NAME, or /join CODE with a code from a friend
-calotype 0.3.0, home ~/bob. /help lists the commands, Ctrl-D ends.
-Type /register NAME to begin, or /join CODE if a friend gave you a code.
+calotype 0.3.0, home ~/bob
+Type /register NAME, /join CODE, or /help
 calotype > /register bob
 Password of bob:
 The same again:
 registered bob
 Next: /createAlbum NAME, or /join CODE with a code from a friend
-calotype 0.3.0, home ~/carol. /help lists the commands, Ctrl-D ends.
-Type /register NAME to begin, or /join CODE if a friend gave you a code.
+calotype 0.3.0, home ~/carol
+Type /register NAME, /join CODE, or /help
 calotype > /register carol
 Password of carol:
 The same again:
@@ -52,31 +52,30 @@ carol@trip (2 peers) > /rateImage tea-gardens.webp 5
 rated tea-gardens.webp 5 stars in trip; average 5.00 of 1 rating
 carol@trip (2 peers) > hello all
 carol@trip (2 peers) > /getImages
-name                        stars        size  by     taken
-beacon-street-sunset.webp   -         36.9 kB  alice  -
-blue-periwinkle.webp        -         16.3 kB  alice  -
-canyon-wren.webp            -         11.5 kB  alice  -
-casa-mila.webp              -         61.8 kB  alice  -
-dragonfly-on-lavender.webp  -         50.9 kB  alice  -
-extreme-desert-hike.webp    -         10.4 kB  alice  -
-high-trestle-trail.webp     -         25.4 kB  alice  -
-kitten-on-lawn.webp         -         56.6 kB  alice  -
-lake-sherburne.webp         -         61.8 kB  alice  -
-oakland-zoo-otters.webp     -         58.5 kB  alice  -
-orange-hallway.webp         -         39.2 kB  alice  -
-perched-osprey.webp         -         34.2 kB  alice  -
-roman-colosseum.webp        -         49.4 kB  alice  -
-singaporean-cityscape.webp  -         60.9 kB  alice  -
-solaris-grapes.webp         -         22.9 kB  alice  -
-tea-gardens.webp            5.00 (1)  71.7 kB  alice  -      + 1 version
-the-spices-of-life.webp     -          131 kB  alice  -
-Next: /getImages --no-stacks lists every file
-carol rated tea-gardens.webp 5 stars; average 5.00
+name                        stars     by
+beacon-street-sunset.webp             alice
+blue-periwinkle.webp                  alice
+canyon-wren.webp                      alice
+casa-mila.webp                        alice
+dragonfly-on-lavender.webp            alice
+extreme-desert-hike.webp              alice
+high-trestle-trail.webp               alice
+kitten-on-lawn.webp                   alice
+lake-sherburne.webp                   alice
+oakland-zoo-otters.webp               alice
+orange-hallway.webp                   alice
+perched-osprey.webp                   alice
+roman-colosseum.webp                  alice
+singaporean-cityscape.webp            alice
+solaris-grapes.webp                   alice
+tea-gardens.webp            5.00 (1)  alice  + 1 version
+the-spices-of-life.webp               alice
+carol rated tea-gardens.webp 5 stars
 carol: hello all
 bob@trip (2 peers) > /offline
 offline: your changes stay here until you go online
 bob added tea-gardens.sepia.jpg (look:sepia)
-carol rated tea-gardens.webp 5 stars; average 5.00
+carol rated tea-gardens.webp 5 stars
 carol: hello all
 bob is offline
 alice@trip (1 peer) > /removeImage casa-mila.webp
@@ -126,7 +125,7 @@ casa-mila.webp is in trip: bob added it while alice removed what was there
     meanwhile (device f70b1fa3)
 bob is offline
 alice removed casa-mila.webp
-alice rated canyon-wren.webp 3 stars; average 3.00
+alice rated canyon-wren.webp 3 stars
 alice captioned canyon-wren.webp "A small bird on a rock in the morning sun,
   seen from rather…"
 bob added casa-mila.webp

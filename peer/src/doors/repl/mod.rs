@@ -154,18 +154,15 @@ impl<'a> Prompt<'a> {
         let version = env!("CARGO_PKG_VERSION");
         let home = self.invocation.settings.home.value.display();
         let node_note = if self.host.is_own() { "" } else { " (shared with another running calotype)" };
-        self.ui.print_remark(&format!(
-            "calotype {version}, home {home}{node_note}. \0/help lists the commands, Ctrl-D ends."
-        ));
+        self.ui.print_remark(&format!("calotype {version}, home {home}{node_note}"));
 
         let facts = self.prompt_facts().await.unwrap_or_default();
-        match (&facts.user, &facts.album) {
-            (None, _) => self.ui.print_message("Type \0/register NAME to begin, or \0/join CODE.\n"),
-            (_, None) => self
-                .ui
-                .print_message("Type \0/createAlbum NAME, \0/join CODE, or \0/list to see your albums.\n"),
-            _ => {}
-        }
+        let first_steps = match (&facts.user, &facts.album) {
+            (None, _) => "Type \0/register NAME, \0/join CODE, or \0/help",
+            (_, None) => "Type \0/createAlbum NAME, \0/join CODE, \0/list, or \0/help",
+            _ => "Ctrl-D ends, and \0/help lists the commands",
+        };
+        self.ui.print_message(&format!("{first_steps}\n"));
     }
 
     /// Runs the prompt until its end. Returns the exit code.

@@ -59,7 +59,9 @@ fn marked_text(notice: &Notice) -> String {
             )
         }
         News::Rated { name: image, by, stars, mean, .. } => {
-            let mean = mean.map(|m| format!("; average {m:.2}")).unwrap_or_default();
+            // An average that only repeats the stars is no news.
+            let mean = mean.filter(|mean| Some(*mean) != stars.map(f64::from));
+            let mean = mean.map(|mean| format!("; average {mean:.2}")).unwrap_or_default();
             match stars {
                 Some(stars) => {
                     let stars = human::count((*stars).into(), "star", "stars");

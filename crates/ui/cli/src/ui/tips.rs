@@ -4,7 +4,6 @@
 //! most one, and each tip is shown once in a home. `/undo` is a tip too, except after a removal or a change of many photos. Steps that
 //! the user has to take, such as `/verifyUser bob --yes`, are always shown.
 
-use std::collections::BTreeSet;
 use std::io::Write as _;
 use std::path::Path;
 
@@ -24,39 +23,29 @@ const SHOWN_FILE: &str = "tips";
 
 /// What is left of a reply's suggestions, whose commands are marked. `None` if nothing is.
 pub(super) fn shorten(next: &str, changed_photo_count: Option<u64>, home: Option<&Path>) -> Option<String> {
-    // A folder that is no home yet has to stay empty.
-    let home = home.filter(|home| home.join(store::backup::DATABASE).exists());
-    let path = home.map(|home| home.join(SHOWN_FILE));
-    let stored = path.as_ref().and_then(|path| std::fs::read_to_string(path).ok()).unwrap_or_default();
-
-    let (text, new_key) = choose(next, changed_photo_count, &stored.lines().collect())?;
-
-    if let Some((path, key)) = path.zip(new_key) {
-        // If this fails, the tip only comes again.
-        let file = std::fs::File::options().create(true).append(true).open(path);
-        let _ = file.and_then(|mut file| file.write_all(format!("{key}\n").as_bytes()));
-    }
-    Some(text)
-}
-
-/// The text to show, and its key if it is a tip.
-fn choose(
-    next: &str,
-    changed_photo_count: Option<u64>,
-    shown: &BTreeSet<&str>,
-) -> Option<(String, Option<String>)> {
     let is_small_change = changed_photo_count.is_some_and(|count| count < MANY_PHOTOS);
     let key_of = |text: &str| tip_key(text, is_small_change);
     let suggestions = split(next);
 
     let needed: Vec<&str> = suggestions.iter().copied().filter(|text| key_of(text).is_none()).collect();
     if !needed.is_empty() {
-        return Some((needed.join("; "), None));
+        return Some(needed.join("; "));
     }
 
-    let is_new = |text: &&str| key_of(text).is_some_and(|key| !shown.contains(key.as_str()));
-    let tip = suggestions.into_iter().find(is_new)?;
-    Some((tip.to_owned(), key_of(tip)))
+    // A folder that is no home yet has to stay empty.
+    let home = home.filter(|home| home.join(store::backup::DATABASE).exists());
+    let path = home.map(|home| home.join(SHOWN_FILE));
+    let shown_keys = path.as_ref().and_then(|path| std::fs::read_to_string(path).ok()).unwrap_or_default();
+
+    let mut tips = suggestions.into_iter().filter_map(|text| Some((text, key_of(text)?)));
+    let (tip, key) = tips.find(|(_, key)| !shown_keys.lines().any(|line| line == key.as_str()))?;
+
+    if let Some(path) = path {
+        // If this fails, the tip only comes again.
+        let file = std::fs::File::options().create(true).append(true).open(path);
+        let _ = file.and_then(|mut file| file.write_all(format!("{key}\n").as_bytes()));
+    }
+    Some(tip.to_owned())
 }
 
 /// Cuts the line before each tip and each `/undo` that follows a comma or a semicolon.

@@ -5,6 +5,7 @@
 use commands_core::changes::moment::{Moment, read_album_at};
 use commands_core::common::recoverable::Recoverable;
 use commands_core::prelude::*;
+use commands_core::printing::terminal_size::terminal_size;
 use commands_core::selection::all_albums::{ALL_ALBUMS, AllAlbumsFlag, Meant, Shelf, Shelved};
 use commands_core::selection::entries::taken_text;
 use commands_core::selection::entries::{
@@ -12,6 +13,7 @@ use commands_core::selection::entries::{
 };
 use commands_core::selection::select::{SelectFlags, SelectedImages, Sort, StackFlags, stack_remark};
 use node::photos::{PhotoCount, Photos};
+use terminal::table::Cell;
 
 /// List the images with their date and average rating
 ///
@@ -19,7 +21,7 @@ use node::photos::{PhotoCount, Photos};
 /// NAME~MEMBER for the one that this member added.
 ///
 /// The prompt shows one page at a time, and /more shows the next page. In a terminal, a photo shares one line with its RAW
-/// file, its Live Photo video and its versions.
+/// file, its Live Photo video and its versions, and only -v or --sort size shows the sizes.
 ///
 /// --sort lists the best rating or the largest file first, names and members from A to Z, and dates from oldest to newest.
 /// Images without a rating or without a date come last, even with --reverse. A list that is sorted by time shows the time of day.
@@ -199,26 +201,64 @@ impl Show for Images {
     }
 
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
-        let recoverable = &self.recoverable;
-        let Self { offset, total, .. } = *self;
-        let (in_album, is_stacked) = (self.in_album, self.stacked.is_some());
+        self.page_of(&self.rows(paint, columns), paint, columns)
+    }
+
+    fn brief_page(&self, paint: Paint) -> Option<Page> {
+        let (columns, _) = terminal_size()?;
+        let mut rows = self.rows(paint, Some(columns));
+        thin_out(&mut rows, self.sort);
+
+        Some(self.page_of(&rows, paint, Some(columns)))
+    }
+}
+
+impl Images {
+    fn rows(&self, paint: Paint, columns: Option<usize>) -> Vec<Vec<Cell>> {
+        let images = self.images.iter().map(|image| (image, None));
+        let remarks_of =
+            |image: &ImageEntry| remarks_with(image, || Recoverable::remark(&self.recoverable, &image.hash));
+
+        table_rows(None, images, &remarks_of, self.stacked.is_some(), self.sort, paint, columns)
+    }
+
+    fn page_of(&self, rows: &[Vec<Cell>], paint: Paint, columns: Option<usize>) -> Page {
+        let Self { offset, total, in_album, .. } = *self;
         let shown_count = self.images.len() as u64;
         let part =
             ListPart { album: &self.album, shown_count, offset, total, in_album, photos: self.stacked };
         let (note, next) = part.note_and_next();
-        let hides_files = is_stacked && self.images.iter().any(|image| stack_remark(image).is_some());
-        let next =
-            next.or_else(|| hides_files.then(|| "\0/getImages --no-stacks lists every file".to_owned()));
 
-        let images = self.images.iter().map(|image| (image, None));
-        let remarks_of =
-            |image: &ImageEntry| remarks_with(image, || Recoverable::remark(recoverable, &image.hash));
-        let mut out = table_with_remarks(None, images, &remarks_of, is_stacked, self.sort, paint, columns);
+        let mut out = lay_out_rows("", rows);
         // Scripts that read the lines through a pipe take each for an image.
         if let Some(columns) = columns.filter(|_| !self.chapters.is_empty()) {
             out = with_headings(&out, &self.chapters, paint, columns);
         }
-        Page { out, notes: note + &hold_note(self.held) + &Recoverable::notes(recoverable), next }
+        Page { out, notes: note + &hold_note(self.held) + &Recoverable::notes(&self.recoverable), next }
+    }
+}
+
+/// Takes out of [`table_rows`] with a head what a person does not look for: the dashes for missing values, the column of dates if
+/// no image has one, and the sizes unless the list is sorted by them.
+fn thin_out(rows: &mut [Vec<Cell>], sort: Option<Sort>) {
+    const STARS: usize = 1;
+    const SIZE: usize = 2;
+    const TIME: usize = 4;
+
+    let has_dates = rows.iter().skip(1).any(|row| row[TIME].plain != "-");
+    for row in rows {
+        for column in [STARS, TIME] {
+            if row[column].plain == "-" {
+                row[column] = left("");
+            }
+        }
+
+        if !has_dates {
+            row.remove(TIME);
+        }
+        if sort != Some(Sort::Size) {
+            row.remove(SIZE);
+        }
     }
 }
 
@@ -248,7 +288,7 @@ pub fn image_table_with<'a>(
     paint: Paint,
     columns: Option<usize>,
 ) -> String {
-    table_with_remarks(further_head, images, &remarks, is_stacked, sort, paint, columns)
+    lay_out_rows("", &table_rows(further_head, images, &remarks, is_stacked, sort, paint, columns))
 }
 
 /// The day on which an image was taken. In a list that is sorted by a time, it is that time to the second.
@@ -262,7 +302,8 @@ fn time_text(image: &ImageEntry, sort: Option<Sort>) -> String {
     }
 }
 
-fn table_with_remarks<'a>(
+/// The cells of each row: name, stars, size, author, time, perhaps a further one, and remarks.
+fn table_rows<'a>(
     further_head: Option<&str>,
     images: impl Iterator<Item = (&'a ImageEntry, Option<String>)>,
     remarks_of: &dyn Fn(&ImageEntry) -> String,
@@ -270,7 +311,7 @@ fn table_with_remarks<'a>(
     sort: Option<Sort>,
     paint: Paint,
     columns: Option<usize>,
-) -> String {
+) -> Vec<Vec<Cell>> {
     let row = |(image, further): (&ImageEntry, Option<String>)| {
         let caption = image.caption.iter().flatten().map(|caption| format!("\"{}\"", shorten(caption, 40)));
         let beneath = stack_remark(image).filter(|_| is_stacked);
@@ -297,5 +338,5 @@ fn table_with_remarks<'a>(
         let usual_heads = [left("name"), left("stars"), right("size"), left("by"), left(time_head)];
         rows.insert(0, heads(paint, usual_heads.into_iter().chain(further_head.map(left))));
     }
-    lay_out_rows("", &rows)
+    rows
 }

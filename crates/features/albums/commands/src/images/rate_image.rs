@@ -236,12 +236,14 @@ impl Show for RatedImage {
         page_with_next(format!("{change_text} in {}; {average}", clean(&self.album)), "\0/getImages")
     }
 
-    /// The average of one rating is no news.
     fn brief_page(&self, _paint: Paint) -> Option<Page> {
-        let stars = self.rating.mine.filter(|_| self.rating.count == 1)?;
-        let stars = human::count(stars.into(), "star", "stars");
+        let stars = human::count(self.rating.mine?.into(), "star", "stars");
+        let mut out = format!("rated {} {stars} in {}", clean(&self.name), clean(&self.album));
 
-        let out = format!("rated {} {stars} in {}", clean(&self.name), clean(&self.album));
+        // The average of one rating is no news.
+        if let Some(mean) = self.rating.mean.filter(|_| self.rating.count > 1) {
+            out += &format!("; average {mean:.2}");
+        }
         Some(page_with_next(out, "\0/getImages"))
     }
 }

@@ -211,6 +211,9 @@ fn at_the_prompt_words_need_no_quotes_and_others_hear_of_them() {
     bob.above("alice commented on a.bmp: \"That's Anna's\"");
     alice.does("/tag beach *", "put the tag beach on 4 photos");
     bob.above("alice changed 4 tags");
-    alice.does("/getImages", "name   stars  size  by     taken");
+    alice.does("/getImages", "name   stars  by");
+    alice.does("/getImages -v", "name   stars  size  by     taken");
+    alice.does("/setDate a.bmp --to 2001-02-03", "2001-02-03");
+    alice.does("/getImages --sort name", "name   stars  by     taken");
     alice.tab("/getImages --tag be", "/getImages --tag beach");
 }

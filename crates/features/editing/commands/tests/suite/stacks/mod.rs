@@ -52,10 +52,7 @@ fn people_see_a_stack_as_one_and_scripts_every_file() {
     add_stacks(&world, &home);
     let at_terminal = |words: &[&str]| Person::start(&home.command(words), 120, 40).last().0;
     let seen = at_terminal(&["get-images"]);
-    assert!(
-        seen.contains("+ RAW, 1 version") && seen.contains("+ video") && seen.contains("--no-stacks"),
-        "{seen}"
-    );
+    assert!(seen.contains("+ RAW, 1 version") && seen.contains("+ video"), "{seen}");
     assert!(!seen.contains("NEF") && !seen.contains("MOV") && !seen.contains("dusk"), "{seen}");
     for list in [at_terminal(&["get-images", "--no-stacks"]), home.ok(&["get-images"])] {
         assert!(ALL.iter().all(|name| list.contains(name)), "{list}");
