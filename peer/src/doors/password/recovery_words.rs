@@ -77,7 +77,10 @@ fn ask_recovery_words() -> Result<Secret, NoPassword> {
 /// can be pasted once more.
 fn add_line(words: &mut Vec<&'static str>, line: &str) -> Result<(), Failure> {
     let line = line.trim();
-    if line.is_empty() || line == RECOVERY_WORDS_HEADING {
+
+    // People have saved the heading with their words, also when its sentences were longer and had a line each.
+    let is_heading = line.starts_with("These 24 words") || line.starts_with("Write them down");
+    if line.is_empty() || is_heading {
         return Ok(());
     }
 
@@ -103,6 +106,20 @@ mod tests {
         let text = "These 24 words bring your account back when all is lost.\nWrite them down.\n\n 1 a\n 2 b\n\nThe end";
 
         assert_eq!(printed_words(text).unwrap().0, "1 a 2 b");
+    }
+
+    #[test]
+    fn a_heading_may_be_pasted_with_the_words() {
+        let longer_heading =
+            "These 24 words bring your account back when all is lost.\nWrite them down on paper.";
+
+        for heading in [RECOVERY_WORDS_HEADING, longer_heading] {
+            let mut words = Vec::new();
+            for line in heading.lines().chain(["1 abandon"]) {
+                add_line(&mut words, line).unwrap();
+            }
+            assert_eq!(words, ["abandon"]);
+        }
     }
 
     #[test]
