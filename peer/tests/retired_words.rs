@@ -1,7 +1,7 @@
 //! The words that neither the help nor a message may use. Both test programs include this file.
 
 /// Words that the manual does not use, each with what to write instead.
-const RETIRED_WORDS: [(&str, &str); 16] = [
+const RETIRED_WORDS: [(&str, &str); 17] = [
     ("machine", "computer"),
     ("machines", "computers"),
     ("film", "video"),
@@ -18,6 +18,7 @@ const RETIRED_WORDS: [(&str, &str); 16] = [
     ("mended", "corrected"),
     ("so already", "unchanged"),
     ("made apart", "concurrent"),
+    ("shut out", "removed, or revoked"),
 ];
 
 /// The words of a text in lower case, each with one space on either side. A flag such as `--overruled` stays one word.

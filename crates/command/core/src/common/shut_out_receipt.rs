@@ -79,15 +79,17 @@ impl ShutOutReceipt {
         }
     }
 
-    /// `carol is shut out of trip on 2 of 3 computers; not yet on that of bob (desk)`
+    /// `carol is removed from trip on 2 of 3 computers; not heard yet: bob (desk)`
     pub fn line(&self) -> String {
         let who = shorten(&self.who, REASON_COLUMNS);
-        let of_album = self.album.as_ref().map(|album| format!(" of {}", shorten(album, IMAGE_NAME_COLUMNS)));
+        let fate = match &self.album {
+            Some(album) => format!("removed from {}", shorten(album, IMAGE_NAME_COLUMNS)),
+            None => "revoked".to_owned(),
+        };
         let heard_count = self.computers.saturating_sub(self.not_heard.len() as u64);
         let computers = human::count(self.computers, "computer", "computers");
 
-        let mut line =
-            format!("{who} is shut out{} on {heard_count} of {computers}", of_album.unwrap_or_default());
+        let mut line = format!("{who} is {fate} on {heard_count} of {computers}");
         if let Some(count) = self.passed_on_to {
             line += &format!(", which pass it on to {}", human::count(count, "other", "others"));
         }

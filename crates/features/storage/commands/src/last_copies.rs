@@ -261,7 +261,7 @@ pub async fn secure_last_copies(
         return Err(Failure { hint, ..question.into() });
     }
 
-    let otherwise = Otherwise::Stop("nobody was shut out".to_owned());
+    let otherwise = Otherwise::Stop("nobody was removed or revoked".to_owned());
     let mut question =
         Question::about(list, "Go on without them?", request_with(LastCopiesConsent::GoOn), otherwise);
     if consent == LastCopiesConsent::DoNotFetch {

@@ -301,7 +301,7 @@ pub(super) fn explain(unfit: Unfit) -> Failure {
         Unfit::LeftOut => (Code::Denied, "you are no member of that album", ask_owner.as_str()),
         Unfit::Disowned => (
             Code::Denied,
-            "that album was begun by a member or a computer that is shut out of yours",
+            "that album was begun by a member who was removed from yours, or on a revoked computer",
             "your album stays as it is",
         ),
         _ => (Code::NotFound, "that album continues none of yours", "\0/list shows the albums you may enter"),

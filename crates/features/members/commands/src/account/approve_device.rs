@@ -257,6 +257,6 @@ impl Show for ApprovedDevice {
             if name.is_empty() { "the computer".into() } else { name },
             human::short_id(&self.device)
         );
-        page_with_next(out, "\0/devices lists all; \0/revokeDevice shuts it out if that was not you")
+        page_with_next(out, "\0/devices lists all; \0/revokeDevice ends its access if that was not you")
     }
 }

@@ -20,8 +20,8 @@ const ARRIVE_WAIT: Duration = Duration::from_secs(5);
 /// Time between two searches for the albums' members.
 const SEARCH_INTERVAL: Duration = Duration::from_millis(50);
 /// Only a vault for all albums has a computer's settings. Without one, nobody can tell which of them the user had changed.
-const SETTINGS_NOTE: &str = "settings do not come with the account: unless you have changed them here, strip_gps is off, so new \
-                             photos keep their location, and lan, mdns, internet and port_mapping are on; see \0/config show\n";
+const SETTINGS_NOTE: &str = "settings do not come with the account: if you had turned off the location in photos, or the use of \
+                             a network, do that here too; see \0/config show\n";
 
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
 pub struct RecoveredAccount {
@@ -203,7 +203,8 @@ impl Show for RecoveredAccount {
         page.notes.extend(self.on_hold.iter().map(HeldWork::line));
         page.notes += &self.vault_settings.as_ref().map_or(SETTINGS_NOTE.to_owned(), VaultSettings::notes);
         page.notes.extend(self.vault_central.as_ref().map(VaultCentral::note));
-        page.notes += "a stolen computer gets your new photos until \0/revokeDevice shuts it out; \0/devices lists it\n";
+        page.notes +=
+            "a stolen computer gets your new photos until you type \0/revokeDevice; \0/devices lists it\n";
         page.notes.extend(self.links_warning().map(|warning| format!("warning: {warning}\n")));
         page
     }

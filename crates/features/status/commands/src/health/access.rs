@@ -293,7 +293,7 @@ impl AccessReport {
             add(
                 "warning",
                 text,
-                "if one of them was shut out after the backup, repeat \0/removeUser or \0/revokeDevice"
+                "if one of them was removed or revoked after the backup, repeat \0/removeUser or \0/revokeDevice"
                     .to_owned(),
             );
         }
@@ -301,7 +301,7 @@ impl AccessReport {
         for receipt in &self.receipts {
             match receipt.advice() {
                 Some(advice) => rows.extend([("warning", receipt.line()), ("", advice.to_owned())]),
-                None => rows.push(("shut out", receipt.line())),
+                None => rows.push(("access", receipt.line())),
             }
         }
         rows

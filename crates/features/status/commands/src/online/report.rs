@@ -106,15 +106,16 @@ impl ChangeList {
         // One command too many gets the line that would count it.
         let shown_count = if self.count > SHOWN_MAX as u64 + 1 { SHOWN_MAX } else { SHOWN_MAX + 1 };
         let shown = &self.entries[self.entries.len().saturating_sub(shown_count)..];
-        let unlisted = self.count.saturating_sub(shown.len() as u64);
-        if unlisted > 0 {
-            lines.push(human::count(unlisted, "earlier change", "earlier changes"));
-        }
         for entry in shown {
             let work = overruled.iter().find(|work| work.command == entry.id);
             let mark = work.map(|work| format!(" ({})", work.mark())).unwrap_or_default();
             let merge = merge_entry_text(entry).filter(|_| merges.contains(&entry.id));
             lines.push(merge.unwrap_or_else(|| brief_text(entry)) + &mark);
+        }
+
+        let unlisted = self.count.saturating_sub(shown.len() as u64);
+        if unlisted > 0 {
+            lines.push(human::count(unlisted, "more change", "more changes"));
         }
         if self.chat_lines > 0 {
             lines.push(human::count(self.chat_lines, "chat line", "chat lines"));

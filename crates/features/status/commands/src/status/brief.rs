@@ -30,7 +30,7 @@ pub(super) fn page(mut state: NodeState, paint: Paint) -> Page {
     let has_nothing_to_send =
         state.to_send.is_some_and(|unsent| unsent.bytes == 0) || state.is_unsent_declined;
     let is_detail = |label: &str| match label {
-        "peers" | "on disk" | "address" | "replication" | "process" | "shut out" => true,
+        "peers" | "on disk" | "address" | "replication" | "process" | "access" => true,
         "home" => state.user.is_some(),
         "central" => state.central != "down",
         "to download" => state.pending_images == 0 && state.pending_bytes == 0,

@@ -63,7 +63,7 @@ fn a_curator_who_follows_repeats_her_removal() {
     assert_stays_out(&world, "dave", "lake.bmp", 1);
 
     wait_for_removal(&bob, "dave");
-    wait_for_status(&carol, "dave is shut out of trip on 2 of 3 computers");
+    wait_for_status(&carol, "dave is removed from trip on 2 of 3 computers");
     assert_eq!(access_of(&carol)["receipts"].as_array().unwrap().len(), 1);
 }
 
@@ -330,7 +330,7 @@ fn a_computer_that_was_off_hears_whom_the_heir_has_left_out() {
     let [_, bob, ..] = named(&world);
     bob.ok(&["continue-album", "--without", "dave"]);
 
-    assert!(status_of(&bob).contains("dave is shut out of trip on 1 of 3 computers"));
+    assert!(status_of(&bob).contains("dave is removed from trip on 1 of 3 computers"));
     assert_that_carol_hears_of_dave(&world);
 }
 

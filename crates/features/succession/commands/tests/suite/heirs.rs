@@ -400,7 +400,7 @@ fn a_removed_members_successor_is_listed_and_entered_with_a_warning() {
     assert_eq!(bob.json(&["export", "tree", "--all-albums"])["not_entered"], json!(["trip@dave"]));
 
     let entered = bob.json(&["enter-album", "trip@dave"]);
-    assert!(entered["not_followed"].as_str().unwrap().contains("shut out"), "{entered}");
+    assert!(entered["not_followed"].as_str().unwrap().contains("removed from yours"), "{entered}");
     assert_eq!(owners(&bob), ["bob", "dave"]);
 }
 
