@@ -277,7 +277,7 @@ fn an_edit_of_a_photo_that_was_removed_meanwhile_follows_it_into_the_trash() {
         bob > /filter cat.jpg invert --show
         demo > /heal
         bob > /log --overruled
-        bob chose to show a version (lost a conflict: meanwhile alice removed or moved the photo)
+        bob chose to show a version; meanwhile alice removed or moved the photo
         ! cat.sepia.jpg
         bob > /status
         1 of your changes

@@ -2,7 +2,7 @@
 
 use crate::selection::entries::taken_text;
 use crdt::FactId;
-use crdt::note::{Field, Note};
+use crdt::note::{Field, Note, YES};
 
 use crate::changes::notes::note_text;
 use crate::prelude::*;
@@ -55,6 +55,25 @@ impl WorkDeed {
         };
         WorkDeed { field: field.to_owned(), key: String::new(), value, text }
     }
+}
+
+/// What the author of the value that counts did, for a note that has lost against it. `None` if that has no simple words.
+pub(super) fn text_of_winner(album: &Album, lost: &FactId) -> Option<String> {
+    let note = album.note(lost)?;
+    let file = note.image?;
+
+    let value = match note.field {
+        Field::Caption | Field::Taken | Field::Place | Field::Turn | Field::Top => {
+            album.noted(&file, note.field).map(str::to_owned)
+        }
+        Field::Name => Some(album.images_of_blob(&file).into_iter().next()?.image.name),
+        Field::Tag => note.value.is_none().then(|| YES.to_owned()),
+        _ => return None,
+    };
+    if value == note.value {
+        return None;
+    }
+    Some(text_of(album, &Note { value, ..note }))
 }
 
 fn text_of(album: &Album, note: &Note) -> String {

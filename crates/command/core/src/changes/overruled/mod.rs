@@ -42,6 +42,9 @@ pub struct OverruledWork {
     /// Whether it is about a chapter that was removed meanwhile.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub is_chapter_removed: bool,
+    /// What `by` did instead: `wrote "Dawn"`. It stays in the node, which makes the lines of `conflicts`.
+    #[serde(skip)]
+    winner_text: Option<String>,
 }
 
 impl OverruledWork {
@@ -63,6 +66,7 @@ impl OverruledWork {
             settle: None,
             replaced: work.is_on_replaced_edit(),
             is_chapter_removed: work.cause == Cause::Lost && is_about_chapter && has_no_rival,
+            winner_text: if work.cause == Cause::Lost { deed::text_of_winner(album, &work.id) } else { None },
         }
     }
 
@@ -141,10 +145,27 @@ impl OverruledWork {
         }
     }
 
+    /// `bob wrote "Dusk"; meanwhile alice wrote "Dawn"`, for the list of conflicts.
+    pub fn both_sides(&self) -> String {
+        let other_side = match &self.winner_text {
+            Some(text) => format!("meanwhile {} {}", self.other_user(), shorten(text, 80)),
+            None => self.reason(),
+        };
+        format!("{} {}; {other_side}", shorten(&self.user, USER_NAME_COLUMNS), self.short_text())
+    }
+
     /// `lost a conflict: meanwhile alice changed dusk.jpg too`, for its command in the log.
     pub fn mark(&self) -> String {
+        let why = self.reason();
+        match self.count {
+            1 => format!("lost a conflict: {why}"),
+            count => format!("{} changes lost a conflict; the first: {why}", human::group_digits(count)),
+        }
+    }
+
+    fn reason(&self) -> String {
         let photo = shorten(self.name.as_deref().unwrap_or("it"), IMAGE_NAME_COLUMNS);
-        let why = match self.cause {
+        match self.cause {
             Cause::Held => "the photo is on hold".to_owned(),
             Cause::Removed if self.replaced => {
                 format!("meanwhile {} replaced that edit; it returns at their next sync", self.other_user())
@@ -152,10 +173,6 @@ impl OverruledWork {
             Cause::Removed => format!("meanwhile {} removed or moved the photo", self.other_user()),
             _ if self.is_chapter_removed => format!("meanwhile {} removed that chapter", self.other_user()),
             _ => format!("meanwhile {} changed {photo} too", self.other_user()),
-        };
-        match self.count {
-            1 => format!("lost a conflict: {why}"),
-            count => format!("{} changes lost a conflict; the first: {why}", human::group_digits(count)),
         }
     }
 

@@ -118,8 +118,8 @@ fn lost_changes_are_named_and_can_be_listed_alone() {
     assert!(bob.ok(&["info", "--album=trip", "a.bmp"]).contains("Dusk"));
 
     let listed = bob.ok(&["log", "--overruled"]);
-    assert!(listed.lines().count() == 1 && listed.contains("lost a conflict"), "{listed}");
-    assert!(listed.contains("a.bmp: bob wrote \"Dusk\""), "{listed}");
+    assert_eq!(listed.lines().count(), 1, "{listed}");
+    assert!(listed.ends_with("a.bmp: bob wrote \"Dusk\"; meanwhile alice wrote \"Dawn\"\n"), "{listed}");
     assert_eq!(bob.ok(&["conflicts"]), listed);
     assert_eq!(bob.ok(&["log", "--overruled", "--image", "b.bmp"]), "");
 

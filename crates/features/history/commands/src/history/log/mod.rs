@@ -259,15 +259,14 @@ impl Log {
     }
 }
 
-/// `a.jpg: bob gave it 3 stars`, by the ids of the commands. The photo may be in the trash.
+/// `a.jpg: bob wrote "Dusk"; meanwhile alice wrote "Dawn"`, by the ids of the commands. The photo may be in the trash.
 fn texts_of_lost_work(album: &Album, overruled: &[OverruledWork]) -> BTreeMap<String, String> {
     let file_of = |work: &OverruledWork| work.hash.map(|hash| hash.0);
     let names = album.names_of(&overruled.iter().filter_map(file_of).collect());
 
     let text_of = |work: &OverruledWork| {
         let name = shorten(names.get(&file_of(work)?)?, IMAGE_NAME_COLUMNS);
-        let text = format!("{name}: {} {}", shorten(&work.user, USER_NAME_COLUMNS), work.short_text());
-        Some((work.command.clone(), text))
+        Some((work.command.clone(), format!("{name}: {}", work.both_sides())))
     };
     overruled.iter().filter_map(text_of).collect()
 }
@@ -286,6 +285,10 @@ impl Show for History {
         let versions: BTreeMap<_, _> =
             self.without_original.iter().map(|work| (&work.command, work)).collect();
         let marked_text = |entry: &LogEntry| {
+            if let Some(conflict) = self.lost.get(&entry.id) {
+                return clean(conflict).to_string();
+            }
+
             let mark = match (overruled.get(&entry.id), versions.get(&entry.id)) {
                 (Some(work), _) => format!(" ({})", work.mark()),
                 (None, Some(work)) => format!(" ({})", work.fate_of_original()),
@@ -295,9 +298,7 @@ impl Show for History {
             let text = match merge {
                 _ if self.inherited.contains(&entry.id) => text_around(entry, inherited_text(&entry.did)),
                 Some(merge) => merge,
-                None => {
-                    self.lost.get(&entry.id).map_or_else(|| entry_text(entry), |text| clean(text).to_string())
-                }
+                None => entry_text(entry),
             };
             text + &mark
         };
