@@ -89,7 +89,7 @@ impl ExplainedError for RecipeError {
 
 impl ExplainedError for FilterError {
     fn explain(&self) -> (Code, Cow<'static, str>) {
-        (Code::Usage, "`calotype filters` lists filters and ranges".into())
+        (Code::Usage, "`calotype filters -v` lists filters and ranges".into())
     }
 }
 

@@ -89,7 +89,7 @@ pub fn open_form(recipe: &str) -> Result<String, Failure> {
 pub fn failure_of(misread: &Misread) -> Failure {
     let hint = match misread.error {
         RecipeError::UnknownFilter { .. } if !has_likely_correction(misread) => {
-            "\0/filters lists the filters, styles and looks".to_owned()
+            "\0/filters lists the filters".to_owned()
         }
         _ => misread.hint(),
     };

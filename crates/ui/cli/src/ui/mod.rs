@@ -142,8 +142,13 @@ impl Ui {
         if !self.is_verbose && !message_line::is_always_shown(message) {
             return Ok(());
         }
+
         let time = terminal::time::time_of_day(&message.at);
-        write_out(&format!("{}  {}\n", self.out.dim(&clean(&time)), message_line::text(message)))
+        let text = match screen_columns() {
+            Some(columns) => message_line::text_within(message, columns.saturating_sub("12:00:00  ".len())),
+            None => message_line::text(message),
+        };
+        write_folded(&format!("{}  {text}\n", self.out.dim(&clean(&time))))
     }
 
     /// Prints a text that is itself the answer, such as the help or the version.

@@ -3,6 +3,7 @@
 //! Effects of `filters`: none.
 
 use ::filters::Choice;
+use terminal::fold::fold;
 
 use crate::viewing::show::Picture;
 use commands_core::prelude::*;
@@ -99,7 +100,11 @@ pub struct FilterEntry {
 }
 
 impl Show for FilterList {
-    fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+    fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
+        // The table would cut a text that is too long, so each is folded to the width beside the examples.
+        let example_columns = self.filters.iter().map(|filter| filter.example.len()).max().unwrap_or(0);
+        let text_columns = columns.unwrap_or(usize::MAX).saturating_sub(example_columns + 2);
+
         // The example comes first, as it is typed. What the filter takes is on the next line, so that no line gets
         // long.
         let mut rows = Vec::new();
@@ -109,9 +114,12 @@ impl Show for FilterList {
                 "sepia" => ("sepia:old", "the brighter sepia of older albums"),
                 _ => (filter.example.as_str(), filter.description.as_str()),
             };
-            rows.push(vec![left(example).paint(|t| paint.bold(t)), left(description)]);
-            if !filter.parameters.is_empty() {
-                rows.push(vec![left(""), left(&filter.parameters).paint(|t| paint.dim(t))]);
+            for (index, line) in fold(&clean(description), text_columns).lines().enumerate() {
+                let example = if index == 0 { example } else { "" };
+                rows.push(vec![left(example).paint(|t| paint.bold(t)), left(line)]);
+            }
+            for line in fold(&clean(&filter.parameters), text_columns).lines() {
+                rows.push(vec![left(""), left(line).paint(|t| paint.dim(t))]);
             }
         }
         let mut out = lay_out_rows("", &rows);
@@ -151,6 +159,12 @@ mod tests {
         let page = FilterList::all().brief_page(Paint::Plain).unwrap();
         let text = page.out + &page.notes;
         assert!(text.lines().count() <= 22 && text.lines().all(|line| line.chars().count() <= 80), "{text}");
+    }
+
+    #[test]
+    fn the_whole_list_fits_80_columns_without_a_cut() {
+        let text = FilterList::all().page(Paint::Plain, Some(80)).out;
+        assert!(text.lines().all(|line| line.chars().count() <= 80 && !line.contains('…')), "{text}");
     }
 
     #[test]

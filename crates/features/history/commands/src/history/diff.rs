@@ -4,15 +4,18 @@
 
 use crdt::FactId;
 
-use super::get_or_set::{Actor, Element, WriterNames, list_actors, names_in_facts, value_text};
+use super::get_or_set::{
+    Actor, Element, ROWS_LEFT_FREE, WriterNames, list_actors, names_in_facts, value_text,
+};
 use commands_core::changes::moment::Moment;
 use commands_core::prelude::*;
+use commands_core::printing::terminal_size::terminal_size;
 
 /// Show what differs between two moments, or what a member lacks
 ///
-/// A moment is a change, a time, or a member. A change, given by its ID from /log or by a dot such as alice:26, means that
-/// change with all that its author had seen. A time, such as 10m or 2026-01-31T18:30, means what this computer had then. A
-/// member means what they were last known to have; they may have got more from others since.
+/// A moment is a change, a time, or a member. A change, given by its ID from /log or by any of its dots, such as alice:26,
+/// means that whole change with all that its author had seen. A time, such as 10m or 2026-01-31T18:30, means what this
+/// computer had then. A member means what they were last known to have; they may have got more from others since.
 ///
 /// The lines are the elements of /getOrSet. Those with + are only in the second album, and those with - only in the first.
 /// To see a whole album as it was, use --at with /getImages, /getMetadata or /getOrSet.
@@ -89,6 +92,20 @@ impl Diff {
 
 impl Show for AlbumDiff {
     fn page(&self, paint: Paint, _columns: Option<usize>) -> Page {
+        self.page_of(paint, usize::MAX)
+    }
+
+    fn brief_page(&self, paint: Paint) -> Option<Page> {
+        let (_, rows) = terminal_size()?;
+
+        // The heading takes one more row.
+        Some(self.page_of(paint, rows.saturating_sub(ROWS_LEFT_FREE + 1)))
+    }
+}
+
+impl AlbumDiff {
+    /// The heading, and at most so many of the last elements.
+    fn page_of(&self, paint: Paint, rows_max: usize) -> Page {
         let writers = WriterNames::new(&self.actors);
         let names: BTreeMap<&str, &str> = self.mentioned.iter().map(|(id, name)| (&**id, &**name)).collect();
         let row = |sign: &str, element: &Element| {
@@ -109,6 +126,32 @@ impl Show for AlbumDiff {
             }
         };
         let heading = format!("{} from {} to {}: {counts}", self.album, self.from, self.to);
-        format!("{}\n{}", clean(&heading), lay_out_rows("", &rows)).into()
+
+        let hidden_count = rows.len().saturating_sub(rows_max);
+        let out = format!("{}\n{}", clean(&heading), lay_out_rows("", &rows[hidden_count..]));
+        let notes = if hidden_count > 0 { "these are the last ones; -v shows all\n" } else { "" };
+        Page { out, notes: notes.to_owned(), next: None }
+    }
+}
+
+#[cfg(test)]
+mod tests {
+    use super::*;
+
+    #[test]
+    fn a_long_difference_keeps_its_counts_and_its_last_elements() {
+        let element = |seq: u64| Element {
+            dot: ("alice".to_owned(), seq),
+            kind: "image".to_owned(),
+            hash: None,
+            value: serde_json::json!({ "name": format!("{seq}.jpg") }),
+        };
+        let diff = AlbumDiff { added: (1..=50).map(element).collect(), ..AlbumDiff::default() };
+
+        let brief = diff.page_of(Paint::Plain, 19);
+        assert_eq!(brief.out.lines().count(), 20);
+        assert!(brief.out.contains("50 elements added") && brief.out.ends_with(" 50.jpg\n"), "{}", brief.out);
+        assert!(brief.notes.contains("-v"));
+        assert_eq!(diff.page(Paint::Plain, None).out.lines().count(), 51);
     }
 }

@@ -15,7 +15,7 @@ use engine::{Sizes, Strategy};
 use node::strategy_name;
 use serde_json::Value;
 
-pub(crate) use self::page::{WriterNames, value_text};
+pub(crate) use self::page::{ROWS_LEFT_FREE, WriterNames, value_text};
 use commands_core::changes::history_reader::find_past_image;
 use commands_core::changes::moment::{Moment, read_album_at};
 pub use commands_core::changes::writers::Actor;

@@ -19,7 +19,7 @@ const VALUE_COLUMNS_MIN: usize = 8;
 /// What stands between two columns of a table.
 const GAP: &str = "  ";
 /// Rows of a terminal that are left for the typed line, a note and the next prompt.
-const ROWS_LEFT_FREE: usize = 4;
+pub(crate) const ROWS_LEFT_FREE: usize = 4;
 
 impl Show for OrSet {
     fn page(&self, paint: Paint, columns: Option<usize>) -> Page {
