@@ -11,9 +11,6 @@ use serde::{Deserialize, Serialize};
 
 use super::Node;
 
-/// Most messages that are on their way. With one more, the oldest arrives early.
-const ON_THE_WAY_MAX: usize = 256;
-
 /// What goes wrong with the gossip that a node gets.
 #[derive(Debug, Clone, Copy, Default, PartialEq, Eq, Serialize, Deserialize)]
 pub struct GossipFaults {
@@ -76,10 +73,6 @@ impl FaultyNetwork {
                 self.on_the_way.push((source, Gossip { due_ms: None, ..gossip }))
             }
             _ => self.on_the_way.push((source, gossip)),
-        }
-
-        if self.on_the_way.len() > ON_THE_WAY_MAX {
-            self.on_the_way[0].1.due_ms = Some(now);
         }
     }
 
@@ -158,10 +151,10 @@ mod tests {
     use super::*;
 
     /// A network into which so many numbered messages were sent at the time 0.
-    fn network_with(faults: GossipFaults, count: u16) -> FaultyNetwork {
+    fn network_with(faults: GossipFaults, count: u8) -> FaultyNetwork {
         let mut network = FaultyNetwork { faults: Some(faults), ..FaultyNetwork::default() };
         for number in 0..count {
-            network.send(0, (AlbumId([1; 32]), PublicKey([2; 32])), "alice to bob", vec![number as u8]);
+            network.send(0, (AlbumId([1; 32]), PublicKey([2; 32])), "alice to bob", vec![number]);
         }
         network
     }
@@ -189,12 +182,5 @@ mod tests {
         };
         assert_eq!(order(7), order(7));
         assert_ne!(order(7), order(8));
-    }
-
-    #[test]
-    fn one_message_too_many_lets_the_oldest_arrive() {
-        let faults = GossipFaults { delay_ms: 2_000, ..GossipFaults::default() };
-        let mut network = network_with(faults, ON_THE_WAY_MAX as u16 + 1);
-        assert_eq!(due_numbers(&mut network, 0), [0]);
     }
 }
