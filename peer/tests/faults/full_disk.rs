@@ -214,6 +214,7 @@ fn assert_photos_come_out(world: &World, bob: &Home<'_>) {
     rescued.ok(&["restore-backup", "stick"]);
     rescued.ok(&["export", "back", "--album", "trip"]);
     assert!(!rescued.ok(&["status"]).contains("/online"));
+    assert!(!world.path("rescued/copy-for-reading").exists());
     for name in ["exact/0.bmp", "one.bmp", "back/0.bmp"] {
         assert!(
             std::fs::read(world.path(name)).unwrap() == std::fs::read(world.path("photos/0.bmp")).unwrap(),

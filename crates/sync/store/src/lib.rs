@@ -51,7 +51,7 @@ pub use db::{
 };
 pub use empty_folders::{is_empty_except, is_empty_folder, is_left_by_system};
 pub use files::{hex, is_full, sync_user_dir, unhex};
-pub use home::{Home, HomeError, PRIVATE_BYTES_MAX, PrivateError};
+pub use home::{CopyForReading, Home, HomeError, PRIVATE_BYTES_MAX, PrivateError};
 
 /// 32 bytes of BLAKE3: the name of an album, an op's header or a blob.
 pub type Hash = [u8; 32];

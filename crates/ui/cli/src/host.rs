@@ -58,7 +58,7 @@ pub struct Host {
     /// The temporary folder in which the node runs, if the home is missing.
     stand_in: Option<tempfile::TempDir>,
     /// The same if the home cannot be written.
-    _copy_for_reading: Option<tempfile::TempDir>,
+    _copy_for_reading: Option<store::CopyForReading>,
 }
 
 impl Host {
@@ -68,6 +68,8 @@ impl Host {
     }
 
     async fn open_with(settings: &Settings, need: Option<OneAlbum>) -> Result<Self> {
+        store::CopyForReading::remove_leftovers(&std::env::temp_dir());
+
         let deadline = Instant::now() + LOCK_WAIT;
         loop {
             if let Some(control) = Control::attach(&settings.home.value).await {
@@ -145,10 +147,10 @@ impl Host {
             return opened;
         }
 
-        let (folder, in_copy) = read_only_home::copy(settings)?;
+        let (copy, in_copy) = read_only_home::copy(settings)?;
         warn(read_only_home::NOTE, settings);
         let host = Box::pin(Host::open(&in_copy)).await?;
-        Ok(Host { _copy_for_reading: Some(folder), ..host })
+        Ok(Host { _copy_for_reading: Some(copy), ..host })
     }
 
     /// What people have to be told with each answer, if the node's home only stands in for a missing one.

@@ -1,6 +1,6 @@
-//! Lets a shell command read photos from a home whose disk is read-only or full. Its node runs offline, in a temporary copy of the home's small files.
+//! Lets a shell command read photos from a home whose disk is read-only or full. Its node runs offline, with a temporary copy of the home's database.
 
-use tempfile::TempDir;
+use store::CopyForReading;
 
 use crate::api::{Code, Failure, Result};
 use commands_core::command::DoorTask;
@@ -12,16 +12,15 @@ pub(crate) fn only_reads(task: &DoorTask) -> bool {
     matches!(task, DoorTask::Ask(request) if request.only_looks() || request.only_copies_out())
 }
 
-/// Returns the temporary folder, and settings whose home is in it. Blocks.
-pub(crate) fn copy(settings: &Settings) -> Result<(TempDir, Settings)> {
+/// Returns the copy, and settings that have it as their home. Blocks.
+pub(crate) fn copy(settings: &Settings) -> Result<(CopyForReading, Settings)> {
     let failed = |error: std::io::Error| {
         let message = format!("the home cannot be written, and its database cannot be copied: {error}");
         Failure::new(Code::Denied, message, "copy the whole home to another disk, and name it with --home")
     };
-    let folder = platform::private::temp_folder(&std::env::temp_dir()).map_err(failed)?;
+    let copy = CopyForReading::of(&settings.home.value, &std::env::temp_dir()).map_err(failed)?;
 
     let mut in_copy = settings.clone();
-    in_copy.home.value = folder.path().join("home");
-    store::Home::copy_for_reading(&settings.home.value, &in_copy.home.value).map_err(failed)?;
-    Ok((folder, in_copy))
+    in_copy.home.value = copy.home();
+    Ok((copy, in_copy))
 }

@@ -58,7 +58,7 @@ impl OtherFiles {
             backup.read_earlier(LIST).and_then(|json| serde_json::from_slice::<Vec<ListedFile>>(&json).ok());
 
         OtherFiles {
-            home: home.path().to_owned(),
+            home: home.real_path(),
             verify,
             earlier: earlier.into_iter().flatten().map(|file| (file.path, file.stored)).collect(),
             listed: Vec::new(),

@@ -21,6 +21,7 @@ use crate::checkpoints;
 use crate::files::{self, private_dir, sync_dir};
 
 pub use private::{PRIVATE_BYTES_MAX, PrivateError};
+pub use read_only::CopyForReading;
 
 /// How long to wait between two tries to take a lock that another process holds.
 const LOCK_RETRY: Duration = Duration::from_millis(20);

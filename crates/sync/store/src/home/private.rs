@@ -41,7 +41,7 @@ impl Home {
             Err(e) if e.kind() == io::ErrorKind::NotFound => return Ok(None),
             opened => opened.map_err(read_error)?,
         };
-        if platform::private::is_open(&path).map_err(read_error)? {
+        if platform::private::is_open(&path).map_err(read_error)? && !self.is_copy_for_reading() {
             tracing::warn!(path = %path.display(), "private file was open to others; closing it to them");
             platform::private::close_to_others(&path).map_err(read_error)?;
         }
@@ -57,6 +57,10 @@ impl Home {
     /// Writes a private file, mode 0600, durably: the old content or the new one, never half of it.
     pub fn write_private(&self, name: &str, bytes: &[u8]) -> Result<(), PrivateError> {
         let path = self.private_path(name)?;
+        // A copy for reading remembers nothing, and no key may come to lie in the folder for temporary files.
+        if self.is_copy_for_reading() {
+            return Ok(());
+        }
         if bytes.len() > PRIVATE_BYTES_MAX {
             return Err(PrivateError::TooLarge { path, bytes: bytes.len() as u64 });
         }
