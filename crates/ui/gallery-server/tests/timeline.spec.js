@@ -323,6 +323,7 @@ test("a date may be only a decade, and its dialog does not make a day of it @des
   await expect(tile(page, "a.jpg")).toHaveAccessibleName(/^a.jpg, 1960s/);
 
   await page.reload();
+  await expect(page.getByText("1960s · 1 photo")).toBeVisible();
   await press(page, "Choose all of 1960s");
   await press(page, "Change the date");
   await expect(rough).toHaveValue("1960s");

@@ -33,7 +33,7 @@ export function inOrder(albums, order = chosenOrder()) {
 
 /** Whether a word is in an album's name, its description or a member's name, or is one of its years. @type {(album: Album, word: string) => boolean} */
 function matches({ name, description, members, first, last }, word) {
-  const isOneOfItsYears = /^\d{4}$/.test(word) && first && last && first.slice(0, 4) <= word && word <= last.slice(0, 4);
+  const isOneOfItsYears = /^\d{4}$/.test(word) && first && last && first.slice(0, 4) <= word && word <= last.replace("0s", "9").slice(0, 4);
   const texts = [name, description ?? "", ...members.map((member) => nameOf(member.name))];
   return Boolean(isOneOfItsYears) || texts.some((text) => folded(text).includes(word));
 }

@@ -11,6 +11,7 @@ import { keepCurrent, onNews } from "../core/news.js";
 import { avatar } from "../core/people.js";
 import { isAtLeast } from "../core/rights.js";
 import { go } from "../core/router.js";
+import { year } from "../core/text.js";
 import { thumbnail } from "../core/thumbnail.js";
 import { linksText } from "../sharing/audience.js";
 import { loadUnread, onUnreadChange, summaryOf } from "../core/unread.js";
@@ -27,7 +28,7 @@ const AVATARS_SHOWN = 5;
 
 /** @param {Album} album */
 function summary({ count: photos, first, last, deleted, role }) {
-  const years = [...new Set([first, last].map((day) => day?.slice(0, 4)))].filter(Boolean).join("–");
+  const years = [...new Set([first, last].map((day) => day && year(day)))].filter(Boolean).join("–");
   const state = deleted ? t("Deleted") : role === "none" && t("Only to look at");
   return [state, photos ? tn(photos, "{n} photo", "{n} photos") : t("No photos yet"), years].filter(Boolean).join(" · ");
 }

@@ -80,8 +80,7 @@ export function roughDateAsTyped(taken) {
  */
 export function roughDate(taken) {
   const typed = roughDateAsTyped(taken);
-  if (typed?.endsWith("s")) return t("{decade}s", { decade: typed.slice(0, 4) });
-  return typed?.includes("-") ? month(typed) : typed;
+  return typed && month(typed);
 }
 
 /** `14:05`, or nothing if the date is rough. @param {string | null | undefined} taken */
@@ -115,17 +114,21 @@ export function builtInDay(date, { hasWeekday = true, hasYear = true, length = "
 }
 
 /**
- * `July 2024`.
- * @param {string | null | undefined} text Begins with `2024-07`.
+ * `July 2024`, or the year or the decade if no more is known.
+ * @param {string | null | undefined} taken Begins with `2024-07`, or is `1965` or `1960s`.
  */
-export function month(text) {
-  const rough = roughDate(text);
-  if (rough) return rough;
+export function month(taken) {
+  const text = roughDateAsTyped(taken) ?? taken ?? "";
+  if (/^\d{4}s$/.test(text)) return t("{decade}s", { decade: text.slice(0, 4) });
+  if (/^\d{4}$/.test(text)) return text;
 
-  const name = MONTHS[Number(text?.slice(5, 7)) - 1];
+  const name = MONTHS[Number(text.slice(5, 7)) - 1];
   if (!name) return t("No date");
-  return isEnglish ? `${name} ${text?.slice(0, 4)}` : monthFormat(`${text?.slice(0, 7)}-01`);
+  return isEnglish ? `${name} ${text.slice(0, 4)}` : monthFormat(`${text.slice(0, 7)}-01`);
 }
+
+/** `2024`, or the decade if no more is known. @param {string} text As `2024-07`, `1965` or `1960s`. */
+export const year = (text) => month(text.split("-")[0]);
 
 /** @type {Intl.RelativeTimeFormat | undefined} */
 let relative;

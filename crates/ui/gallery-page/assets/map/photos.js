@@ -4,6 +4,7 @@ import { mapAddress, timelineAddress } from "../all/albums.js";
 import { button, fill, h, icon } from "../core/dom.js";
 import { t, tn } from "../core/language.js";
 import { go } from "../core/router.js";
+import { year } from "../core/text.js";
 import { listOfFiles } from "../search/listings.js";
 import { listAddress } from "../search/wanted.js";
 import { Grid } from "../timeline/grid.js";
@@ -28,7 +29,7 @@ export function photoPanel({ api, me, signal }, wanted, onFound) {
     /** @type {Hits} */
     const hits = await api.run("find", { wanted, order: "newest" }, null, { signal });
     fill(title, placeTitle(hits));
-    const years = (hits.months ?? []).map(({ month }) => month.slice(0, 4)).filter((year) => year !== "none");
+    const years = (hits.months ?? []).flatMap(({ month }) => (month === "none" ? [] : year(month)));
     fill(facts, [tn(hits.total, "{n} photo", "{n} photos"), [...new Set([years.at(-1), years[0]])].join(" – ")].filter(Boolean).join(" · "));
     onFound(hits);
     // There is no room for the headings of days.

@@ -1,5 +1,7 @@
 // The photos that one root lists. The list is in parts, and only those that a question needs are loaded.
 
+import { roughDateAsTyped } from "../core/text.js";
+
 /**
  * @import { Part, Ref, Root, Space } from "./space.js"
  * @typedef {object} Entry
@@ -26,7 +28,7 @@ const monthDigits = (/** @type {string} */ month) => month.replace(/\D/g, "").pa
 const sum = (/** @type {[unknown, number][]} */ counts) => counts.reduce((total, [, count]) => total + count, 0);
 
 /** @param {Entry} entry */
-export const monthOf = ({ taken }) => taken?.slice(0, 7) ?? "none";
+export const monthOf = ({ taken }) => roughDateAsTyped(taken) ?? taken?.slice(0, 7) ?? "none";
 
 /** What the page knows a photo by. The month tells in which parts the photo of an address can be. @param {Entry} entry */
 export const hashOf = (entry) => monthDigits(monthOf(entry)) + entry.id;

@@ -1,7 +1,7 @@
 // Where each photo of the timeline lies. The list is cut into blocks of about a hundred photos, by the counts of the months or chapters.
 // A block has a guessed height until its tiles are loaded and broken into rows. Only the blocks near the screen keep their rows.
 
-import { roughDate } from "../core/text.js";
+import { roughDateAsTyped } from "../core/text.js";
 import { guessHeight, justify, ratioOf } from "./rows.js";
 
 /**
@@ -17,7 +17,7 @@ const BLOCK_MIN = 40; // photos; fewer could not always be broken into full rows
 const BLOCK_USUAL = 100;
 
 /** The day of a tile as `2024-07-14`, or "" if it has none. A rough date is a day of its own. @param {Tile} tile */
-export const dayOf = (tile) => (roughDate(tile.taken) ? tile.taken : tile.taken?.slice(0, 10)) ?? "";
+export const dayOf = (tile) => roughDateAsTyped(tile.taken) ?? tile.taken?.slice(0, 10) ?? "";
 
 /** The last of the sorted items that has begun. @template T @param {T[]} items @param {(item: T) => boolean} hasBegun */
 export function lastBegun(items, hasBegun) {

@@ -113,7 +113,7 @@ export class Scrubber {
 
   /** The indexes of the months with which a year begins. */
   #yearStarts() {
-    const yearOf = (/** @type {number} */ index) => this.#months[index]?.month.slice(0, 4);
+    const yearOf = (/** @type {number} */ index) => this.#months[index]?.month.split("-")[0];
     return [...this.#months.keys()].filter((index) => yearOf(index) !== yearOf(index - 1));
   }
 
@@ -125,7 +125,7 @@ export class Scrubber {
       const y = (first / this.#total) * height;
       if (y < free || !/^\d/.test(month)) return [];
       free = y + YEAR_ROOM;
-      const label = h("span", {}, month.slice(0, 4));
+      const label = h("span", {}, month.split("-")[0]);
       label.style.top = this.#share(first);
       return [label];
     });

@@ -9,7 +9,7 @@ import { OldestFirst } from "./oldest_first.js";
  * @typedef {import("../core/types.js").Tile} Tile
  * @typedef {import("../core/api.js").Api} Api
  * @typedef {import("../../replies.js").Section} Chapter The one without a title has the photos that are in none.
- * @typedef {{month: string, count: number}} Month `month` is `2024-07`, or `none`.
+ * @typedef {{month: string, count: number}} Month `month` is `2024-07`, a rough `1965` or `1960s`, or `none`.
  * @typedef {{favourites?: boolean, films?: boolean, new_since?: string, day?: string, tag?: string, person?: string, name?: string}} View Which photos are listed.
  * @typedef {object} Listing Photos that are not listed as the timeline has them: hits, or another order.
  * @property {number} total

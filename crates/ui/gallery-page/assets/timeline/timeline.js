@@ -26,8 +26,11 @@ const PICTURES_FIRST = 500; // ms for which the rest of the page waits for the f
 const PICTURES_EARLY = 5; // of a browser's six connections, the news take one
 const RECOUNT = 20_000; // ms; no news tell that a photo has reached a second machine
 
-/** `Jul 2019`. @param {string} name As `2019-07`. */
-const shortMonth = (name) => month(name).replace(monthName(Number(name.slice(5))), monthName(Number(name.slice(5)), "short"));
+/** `Jul 2019`. @param {string} name As `2019-07`, `1965` or `1960s`. */
+function shortMonth(name) {
+  const number = Number(name.slice(5));
+  return number ? month(name).replace(monthName(number), monthName(number, "short")) : month(name);
+}
 
 /** `Jul 2019 – May 2024 · 214 photos`. @param {TileList} tiles @param {boolean} isFound */
 function summary({ months, total }, isFound) {

@@ -55,6 +55,9 @@ pub struct ImageCounts {
     pub undated: u64,
     /// The years that have images, the oldest first.
     pub years: Vec<YearCount>,
+    /// Numbers of images of which only a decade is known, such as `1960s`. They are in no year.
+    #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
+    pub decades: BTreeMap<String, u64>,
     /// Whether the numbers are of files, and not of photos.
     #[serde(default, skip_serializing_if = "std::ops::Not::not")]
     pub counts_files: bool,
@@ -93,6 +96,7 @@ impl Command for Timeline {
                 total: 0,
                 undated: 0,
                 years: Vec::new(),
+                decades: BTreeMap::new(),
                 counts_files: !self.select.stacks,
             };
             if self.select.stacks && !self.select.narrows() {
@@ -127,21 +131,25 @@ impl Command for Timeline {
 impl ImageCounts {
     fn add(&mut self, taken: Option<&str>) {
         let number = |digits: std::ops::Range<usize>| taken?.get(digits)?.parse::<u16>().ok();
-        let has_month = tells_month(taken.and_then(RoughDate::of));
-        self.add_month(number(0..4), number(5..7).filter(|_| has_month));
+        self.add_month(number(0..4), number(5..7), taken.and_then(RoughDate::of));
     }
 
     /// `day` is the number `YYYYMMDD`, or 0.
     fn add_day(&mut self, day: u32, time_of_day: u32) {
-        let has_month = tells_month(RoughDate::of_numbers(day, time_of_day));
-        self.add_month(
-            (day > 0).then_some((day / 10_000) as u16),
-            has_month.then_some((day / 100 % 100) as u16),
-        );
+        let year = (day > 0).then_some((day / 10_000) as u16);
+        self.add_month(year, Some((day / 100 % 100) as u16), RoughDate::of_numbers(day, time_of_day));
     }
 
-    fn add_month(&mut self, year: Option<u16>, month: Option<u16>) {
+    fn add_month(&mut self, year: Option<u16>, month: Option<u16>, rough: Option<RoughDate>) {
         self.total += 1;
+        let month = match rough {
+            Some(decade @ RoughDate::Decade(_)) => {
+                *self.decades.entry(decade.to_string()).or_default() += 1;
+                return;
+            }
+            Some(RoughDate::Year(_)) => None,
+            Some(RoughDate::Month(..)) | None => month,
+        };
         let Some(year) = year else {
             self.undated += 1;
             return;
@@ -157,10 +165,6 @@ impl ImageCounts {
             counts.months[usize::from(month) - 1] += 1;
         }
     }
-}
-
-fn tells_month(rough: Option<RoughDate>) -> bool {
-    matches!(rough, None | Some(RoughDate::Month(..)))
 }
 
 impl Show for ImageCounts {
@@ -180,10 +184,14 @@ impl Show for ImageCounts {
             let sum = right(images.to_string()).paint(|t| paint.bold(t));
             rows.push([left(year.to_string()), sum].into_iter().chain(months.map(cell)).collect());
         }
+        for (decade, count) in &self.decades {
+            rows.push(vec![left(decade), cell(*count)]);
+        }
         if self.undated > 0 {
             rows.push(vec![left("none"), cell(self.undated)]);
         }
-        let last = self.years.last().map_or("none".to_owned(), |it| it.year.to_string());
+        let last_decade = self.decades.keys().next_back().map_or("none", String::as_str);
+        let last = self.years.last().map_or(last_decade.to_owned(), |it| it.year.to_string());
         let notes = if self.counts_files { "these are files; --stacks counts photos\n" } else { "" };
         Page {
             out: lay_out_rows("", &rows),

@@ -1,5 +1,6 @@
 //! Cuts the list of a site's items into parts. Parts begin where they began before, so that one new photo rewrites one of them.
 
+use crdt::note::RoughDate;
 use crdt::order::Section;
 use std::collections::{BTreeMap, BTreeSet};
 
@@ -32,7 +33,8 @@ pub(super) struct NewPart {
 
 struct Line<'a> {
     id: &'a str,
-    month: &'a str,
+    /// `2024-07`; `1965` or `1960s` if no more is known; or `none`.
+    month: String,
     added: u64,
     json: Vec<u8>,
 }
@@ -88,7 +90,8 @@ impl<'a> Layout<'a> {
         let plays = about.kind == "film" && item.files.contains_key(&Purpose::Film);
         let json = (plays || item.files.contains_key(&Purpose::Small)).then(|| to_json(&item))?;
         self.items.insert(about.id.clone(), (added, digest(&json)));
-        let month = about.taken.as_ref().and_then(|taken| taken.get(..7)).unwrap_or("none");
+        let taken = about.taken.as_deref().map_or("none".to_owned(), RoughDate::told);
+        let month = taken.chars().take(7).collect();
         Some(Line { id: &about.id, month, added, json })
     }
 
@@ -110,7 +113,7 @@ impl NewPart {
     fn of(lines: &[Line<'_>]) -> Self {
         let texts: Vec<&[u8]> = lines.iter().map(|line| line.json.as_slice()).collect();
         let json = [&b"["[..], &texts.join(&b','), b"]"].concat();
-        let months = lines.chunk_by(|a, b| a.month == b.month).map(|it| (it[0].month.to_owned(), it.len()));
+        let months = lines.chunk_by(|a, b| a.month == b.month).map(|it| (it[0].month.clone(), it.len()));
         let mut serials: Vec<u64> = lines.iter().map(|line| line.added).collect();
         serials.sort_unstable();
         let mut added: Vec<_> = serials.chunk_by(|a, b| a == b).map(|it| (it[0], it.len())).collect();

@@ -126,6 +126,7 @@ pub(super) fn replies() -> Vec<(&'static str, Reply)> {
                 total: 1_209,
                 undated: 2,
                 years,
+                decades: Default::default(),
                 counts_files: false,
             }),
         ),

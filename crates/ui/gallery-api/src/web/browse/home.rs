@@ -36,7 +36,7 @@ pub struct AlbumCard {
     /// The image that the owner chose, or else the last taken.
     pub cover: Option<AlbumCover>,
     pub count: PhotoCount,
-    /// The first and the last day on which one of its images was taken.
+    /// The first and the last day on which one of its images was taken, or as much of it as is known, such as `1960s`.
     pub first: Option<String>,
     pub last: Option<String>,
     pub role: String,
@@ -129,8 +129,8 @@ fn card(node: &Snapshot, entry: AlbumEntry) -> Option<AlbumCard> {
         description: entry.about.description,
         cover: cover.map(|file| AlbumCover { hash: file.into(), turn: album.turn(&file) }),
         count: photos.count(),
-        first: dated.last().and_then(|top| day_text(top.day)),
-        last: dated.first().and_then(|top| day_text(top.day)),
+        first: dated.last().map(day_text),
+        last: dated.first().map(day_text),
         role: entry.role,
         members: members(node, album),
         deleted: entry.about.deleted,

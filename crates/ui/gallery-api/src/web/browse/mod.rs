@@ -287,7 +287,7 @@ pub struct MonthCounts {
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]
 pub struct MonthCount {
-    /// `2024-07`, or `none` for images without a date.
+    /// `2024-07`; `1965` or `1960s` if no more is known; or `none` for images without a date.
     pub month: String,
     pub count: u64,
 }
@@ -329,16 +329,24 @@ impl Command for Months {
 
 /// `tops` are in the order of their days, forwards or backwards.
 pub(super) fn count_by_month(tops: &[DatedFile]) -> Vec<MonthCount> {
-    let months = tops.chunk_by(|one, other| one.day / 100 == other.day / 100).map(|tops| {
-        let month = day_text(tops[0].day).map_or("none".to_owned(), |day| day[..7].to_owned());
+    let month_of = |top: &DatedFile| {
+        let rough = RoughDate::of_numbers(top.day, top.time_of_day);
+        (top.day / 100, rough.filter(|rough| !matches!(rough, RoughDate::Month(..))))
+    };
+    let months = tops.chunk_by(|one, other| month_of(one) == month_of(other)).map(|tops| {
+        let month =
+            if tops[0].day > 0 { day_text(&tops[0]).chars().take(7).collect() } else { "none".to_owned() };
         MonthCount { month, count: tops.len() as u64 }
     });
     months.collect()
 }
 
-/// `20240714` as `2024-07-14`; `None` for 0.
-fn day_text(day: u32) -> Option<String> {
-    (day > 0).then(|| format!("{:04}-{:02}-{:02}", day / DAYS_OF_YEAR, day / 100 % 100, day % 100))
+/// `2024-07-14`, or as much of that as is known. The photo has a date.
+fn day_text(top: &DatedFile) -> String {
+    match RoughDate::of_numbers(top.day, top.time_of_day) {
+        Some(rough) => rough.to_string(),
+        None => format!("{:04}-{:02}-{:02}", top.day / DAYS_OF_YEAR, top.day / 100 % 100, top.day % 100),
+    }
 }
 
 impl Show for MonthCounts {

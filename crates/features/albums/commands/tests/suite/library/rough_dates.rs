@@ -37,7 +37,11 @@ fn a_rough_date_is_shown_searched_and_exported_as_that_when_read_back() {
     for line in [&["get-images"][..], &["get-images", "--sort", "taken"], &["log"], &["get-metadata"]] {
         assert!(!home.ok(line).contains("-01 04:44") && !home.ok(line).contains("1965-01"), "{line:?}");
     }
-    assert_eq!(home.json(&["timeline"])["years"][1], json!({"year": 1965, "images": 1, "months": ([0; 12])}));
+    for line in [&["timeline"][..], &["timeline", "--stacks"]] {
+        let counts = home.json(line);
+        assert_eq!(counts["years"][0], json!({"year": 1965, "images": 1, "months": ([0; 12])}), "{line:?}");
+        assert_eq!(counts["decades"], json!({"1960s": 1}), "{line:?}");
+    }
 
     for (words, found) in [
         ("new year", &[][..]),

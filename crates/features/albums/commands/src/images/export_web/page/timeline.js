@@ -212,7 +212,7 @@ const exportedTimeline = (() => {
     const photos = album.images.length - films;
     const counts = [photos && tn(photos, "{n} photo", "{n} photos"), films && tn(films, "{n} video", "{n} videos")].filter(Boolean);
     const text = counts.length > 1 ? t("{photos} and {films}", { photos: counts[0], films: counts[1] }) : counts[0];
-    const years = [...new Set(album.images.flatMap((image) => image.taken?.slice(0, 4) ?? []))].sort();
+    const years = [...new Set(album.images.flatMap((image) => image.taken?.split("-")[0] ?? []))].sort();
     const span = years.length > 1 ? `${years[0]}–${years.at(-1)}` : years[0];
     return [text || t("No photos yet"), span].filter(Boolean).join(" · ");
   }
