@@ -106,6 +106,46 @@ fn a_corrected_film_is_downloaded_as_it_is_saved_and_in_any_range() {
     let path = ready["path"].as_str().unwrap();
     assert!(browser.get(path).body == saved);
     browser.assert_ranges(path, &saved);
+    assert_eq!(ready["uncorrected"], json!([]));
+}
+
+#[test]
+fn a_download_names_the_files_that_cannot_take_a_turn_or_a_date() {
+    let world = World::new();
+    let home = world::set_ups::album(&world);
+    let samples = concat!(env!("CARGO_MANIFEST_DIR"), "/../crates/media/codec/tests/media");
+    home.ok(&["add-image", &format!("{samples}/small.avif")]);
+    home.ok(&["turn", "a.bmp", "small.avif", "90"]);
+    home.ok(&["set-date", "a.bmp", "b.bmp", "--to", "1984-08-17"]);
+
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+    let named = |name: &str, finished: bool| {
+        let request = json!({"images": these(&home, &[name]), "finished": finished});
+        browser.post("api/download", JSON, request.to_string().as_bytes()).json()["uncorrected"].take()
+    };
+
+    // The turned BMP becomes a PNG, which has the date too.
+    for (name, expected) in [("a.bmp", json!([])), ("b.bmp", json!(["b.bmp"])), ("c.bmp", json!([]))] {
+        assert_eq!(named(name, true), expected, "{name}");
+    }
+    assert_eq!((named("small.avif", true), named("small.avif", false)), (json!(["small.avif"]), json!([])));
+}
+
+#[test]
+fn a_rough_date_is_counted_under_no_month_that_it_does_not_tell() {
+    let world = World::new();
+    let home = world::set_ups::album(&world);
+    for (name, date) in [("a.bmp", "1960s"), ("b.bmp", "1960"), ("c.bmp", "1960-01-20")] {
+        home.ok(&["set-date", name, "--to", date]);
+    }
+    let gallery = Gallery::start(&home, &[]);
+    let browser = gallery.enter();
+
+    let months = ["1960-01", "1960", "1960s"].map(|month| json!({"month": month, "count": 1}));
+    assert_eq!(browser.get("api/months").json()["months"], json!(months));
+    let card = browser.get("api/home").json()["albums"][0].take();
+    assert_eq!(json!([card["first"], card["last"]]), json!(["1960s", "1960-01-20"]));
 }
 
 #[test]

@@ -20,6 +20,7 @@ use crate::space::WebSpace;
 use albums_commands::images::export_web::making::{Fetcher, LARGE_SIDE, SMALL_SIDE};
 use albums_commands::images::finished::{FileRecipient, Finishing};
 use albums_commands::images::purpose::ExportPurpose;
+use albums_commands::images::sent_film::SentFilm;
 use albums_commands::images::turning::turned;
 use commands_core::common::transfers;
 use commands_core::prelude::*;
@@ -138,7 +139,7 @@ impl Maker {
         duration_ms: Option<u64>,
     ) -> Result<Result<Vec<Made>>> {
         let stored = path.to_owned();
-        let changes = match blocking(move || purpose.changes_to(&stored)).await {
+        let changes = match blocking(move || SentFilm::find_changes(&stored, purpose)).await {
             Ok(changes) => changes,
             Err(refusal) => return Ok(Err(refusal)),
         };

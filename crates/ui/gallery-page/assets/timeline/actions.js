@@ -49,6 +49,7 @@ export function actionsFor(targets) {
   const mayCorrect = albums.some((holders) => holders.some(mayEditIn));
   const isInOneAlbum = albums.every((holders) => holders.length === 1);
   const mayRemove = mayCorrect && images.some((image) => !image.is_protected);
+  const removeLabel = images[0].album_ids ? t("Move to the trash") : t("Remove from the album");
 
   /** @type {[unknown, string, string, string, () => Promise<unknown>][]} */
   const all = [
@@ -63,12 +64,13 @@ export function actionsFor(targets) {
     [mayCorrect, "turn", t("Turn right"), "turn", () => turn(targets, 1)],
     [mayCorrect, "turn-left", t("Turn left"), "turn-left", () => turn(targets, 3)],
     [mayEdit && images.some(isStill), "filter", t("Apply a filter"), "filter", () => filter(targets)],
+    [mayEdit && images.some((image) => image.shows), "original", t("Back to the original"), "undo", () => revert(targets)],
     [mayEdit && !images[0].album_ids, "chapter", t("Put into a chapter"), "caption", () => putIntoChapter(targets)],
     [mayRate(targets), "copy", t("Add to an album"), "albums", () => copy(targets)],
     // A photo that other albums have too would seem to stay.
     [mayRemove && isInOneAlbum, "move", t("Move to another album"), "move", async () => (await import("./copying.js")).move(targets)],
     [isOne && isInOneAlbum && isAtLeast(albums[0][0], "owner"), "cover", t("Use as the album's cover"), "cover", () => setCover(albums[0][0].api, images)],
-    [mayRemove, "remove", t("Move to the trash"), "trash", async () => (await import("../all/remove.js")).removeFromAlbums(targets)],
+    [mayRemove, "remove", removeLabel, "trash", async () => (await import("../all/remove.js")).removeFromAlbums(targets)],
   ];
   const usual = all.filter(([isOffered]) => isOffered).map(([, id, label, icon, onClick]) => ({ id, label, icon, danger: id === "remove", onClick }));
   return [...(targets.moreActions?.(images) ?? []), ...usual];
@@ -127,8 +129,13 @@ async function download(targets, form) {
   if (!answer) return;
   Object.assign(document.createElement("a"), { href: api.url(answer.path), download: "" }).click();
 
-  const { missing } = answer;
-  if (missing.length) toast(t("Not here yet, so left out: {names}", { names: missing.length > 3 ? tn(missing.length, "{n} file", "{n} files") : listed(missing) }));
+  const { missing, uncorrected } = answer;
+  const some = (/** @type {string[]} */ names) => (names.length > 3 ? tn(names.length, "{n} file", "{n} files") : listed(names));
+  const remarks = [
+    missing.length > 0 && t("Not here yet, so left out: {names}", { names: some(missing) }),
+    uncorrected.length > 0 && t("Without the album’s rotation, date or place, because of the file type: {names}", { names: some(uncorrected) }),
+  ].filter(Boolean);
+  if (remarks.length > 0) toast(remarks.join(" · "));
   return { missing };
 }
 
@@ -188,7 +195,7 @@ async function setDate(targets) {
   const answer = await askDate(named(images), images[0].taken ?? null, note, (fields) => changePhotos(targets, "set-date", { ...fields, albums }));
   return answer && change(api, answer, ({ done, first_name: name, undated = [] }) => {
     if (undated.length) return withAlbums(tn(undated.length, "{n} photo has no exact date, and stays as it is", "{n} photos have no exact date, and stay as they are"), answer);
-    return done ? withAlbums(tn(done, "Changed the date of {name}", "Changed the date of {n} photos", { name }), answer) : t("The date was so already");
+    return done ? withAlbums(tn(done, "Changed the date of {name}", "Changed the date of {n} photos", { name }), answer) : t("Nothing was changed.");
   });
 }
 
@@ -198,7 +205,7 @@ async function setPlace(targets) {
 
   const answer = await askPlace(named(targets.images), note, async (fields) => ({ ...(await changePhotos(targets, "set-place", { ...fields, albums })), to: fields.to }));
   return answer && change(targets.api, answer, ({ done, first_name: name, places, to }) => {
-    if (!done) return t("The place was so already");
+    if (!done) return t("Nothing was changed.");
     if (!to) return t("The place is as in the file again");
     return withAlbums(tn(done, "Set the place of {name}: {place}", "Set the place of {n} photos: {place}", { name, place: places?.[0] ?? to }), answer);
   });
@@ -216,14 +223,20 @@ async function filter({ api, images: chosen }) {
   const answer = await withProgress(t("Working…"), (options) => changePhotos({ api, images }, "filter", { recipe, on_shown: true }, options)).catch(showError);
   if (!answer) return;
 
-  const { images: versions = [], already = [], unchanged = [] } = answer;
-  const madeCount = versions.length - already.length;
+  const { done, already = [], unchanged = [] } = answer;
+  const madeCount = Math.max(0, done - already.length - unchanged.length);
   const parts = [
     madeCount && tn(madeCount, "Edited {n} photo", "Edited {n} photos"),
     already.length && tn(already.length, "{n} photo had this edit already", "{n} photos had this edit already"),
     unchanged.length && tn(unchanged.length, "{n} photo needs no change", "{n} photos need no change"),
   ];
   return change(api, answer, parts.filter(Boolean).join(" · ") || tn(images.length, "Edited {n} photo", "Edited {n} photos"), await offerRecipe({ api, images }, recipe).catch(() => null));
+}
+
+/** @param {Targets} targets */
+function revert({ api, images }) {
+  const work = changePhotos({ api, images: images.filter(({ shows }) => shows) }, "set-top");
+  return change(api, work, ({ done, first_name: name }) => tn(done, "Reverted {name} to its original", "Reverted {n} photos to their originals", { name }));
 }
 
 /** @param {Targets} targets */

@@ -9,7 +9,9 @@ use node::ids::Hex;
 use super::Download;
 use crate::Gallery;
 use crate::stored_files::{RangeReader, damaged_failure, find_in_album};
-use cli::api::{Borrow, Code, ExportPurpose, Failure, FilmFacts, Finishing, OriginalFile, Result, SentFilm};
+use cli::api::{
+    Borrow, Code, ExportPurpose, Failure, FilmFacts, FinishedFile, Finishing, OriginalFile, Result, SentFilm,
+};
 use cli::host::run_blocking;
 
 pub(super) struct Finished {
@@ -31,7 +33,10 @@ impl Download {
     ) -> Result<()> {
         let file = self.originals.files[index].clone();
         gallery.node.ask(Borrow { hash: file.hash, name: file.name.clone(), done }).await?;
-        let bytes = self.make(gallery, &file, file.size, &finishing).await?;
+        let FinishedFile { bytes, lacks_turn, .. } = self.make(gallery, &file, file.size, &finishing).await?;
+        if lacks_turn {
+            self.uncorrected.insert(index);
+        }
 
         self.originals.files[index].size = bytes.len() as u64;
         self.crcs[index] = crc32fast::hash(&bytes).into();
@@ -71,7 +76,7 @@ impl Download {
         file: &OriginalFile,
         finished: &Finished,
     ) -> Result<Bytes> {
-        let bytes = self.make(gallery, file, finished.stored_size, &finished.finishing).await?;
+        let bytes = self.make(gallery, file, finished.stored_size, &finished.finishing).await?.bytes;
 
         if blake3::hash(&bytes).to_hex().as_str() != finished.tag {
             let why = format!("{} has changed during the download", file.name);
@@ -86,7 +91,7 @@ impl Download {
         file: &OriginalFile,
         stored_size: u64,
         finishing: &Finishing,
-    ) -> Result<Vec<u8>> {
+    ) -> Result<FinishedFile> {
         let (decoder, _permit) = gallery.pictures.wait_for_decoder().await;
         if stored_size > decoder.limits().codec.file_bytes_max {
             let why = format!("{} is larger than the album says", file.name);
@@ -97,7 +102,7 @@ impl Download {
         let stored = reader.through(&self.mask).into_bytes().await?;
 
         let finished = Box::pin(finishing.finish(decoder, stored, self.recipient)).await;
-        Ok(finished.map_err(|failure| with_name(file, failure))?.bytes)
+        finished.map_err(|failure| with_name(file, failure))
     }
 }
 

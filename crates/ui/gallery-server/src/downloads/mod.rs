@@ -67,6 +67,8 @@ struct Download {
     finished: BTreeMap<Hex<BlobHash>, finished::Finished>,
     /// By the hashes of the videos that change while they are sent.
     films: BTreeMap<Hex<BlobHash>, Arc<SentFilm>>,
+    /// The indexes of the files that lack the album's turn, date or place.
+    uncorrected: BTreeSet<usize>,
 }
 
 /// The page's request for a download.
@@ -104,6 +106,8 @@ struct PreparedDownload {
     bytes: u64,
     /// Names of the images whose bytes are not here.
     missing: Vec<String>,
+    /// Names of the files whose format cannot be given the album's turn, date or place.
+    uncorrected: Vec<String>,
 }
 
 /// Prepares a download and returns its address. The browser then loads that address like any file and shows its own progress.
@@ -121,6 +125,7 @@ pub(crate) async fn prepare(
         files: files.len(),
         bytes: files.iter().map(|file| file.size).sum(),
         missing: missing.clone(),
+        uncorrected: download.uncorrected.iter().map(|index| files[*index].name.clone()).collect(),
     }))
 }
 
@@ -224,16 +229,21 @@ impl Download {
             recipient,
             finished: BTreeMap::new(),
             films: BTreeMap::new(),
+            uncorrected: BTreeSet::new(),
         };
 
         let mut last_read = None;
         for (index, hash) in hashes.into_iter().enumerate() {
+            let facts = films.remove(&hash).unwrap_or_default();
+            if facts.stays_uncorrected(finishings.get(&hash), wish.purpose()) {
+                download.uncorrected.insert(index);
+            }
+
             if let Some(finishing) = finishings.remove(&hash) {
                 Box::pin(download.measure(gallery, index, finishing, last_read.replace(hash))).await?;
                 continue;
             }
 
-            let facts = films.remove(&hash).unwrap_or_default();
             let facts = if recipient == FileRecipient::Outsider { facts.for_outsider() } else { facts };
             if facts.needs_work(wish.purpose()) {
                 Box::pin(download.find_film(gallery, index, wish.purpose(), facts, last_read.replace(hash)))

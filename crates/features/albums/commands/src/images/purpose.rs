@@ -5,10 +5,9 @@
 //! Only a backup has no choice: it is a copy of the store, which checks each file against its hash.
 
 use std::fs::File;
-use std::path::Path;
 
-use codec::{FilmChanges, FilmNotes, UndecodedMedia};
-use decoder::explain::{ExplainedError as _, read_failure, read_head};
+use codec::FilmNotes;
+use decoder::explain::ExplainedError as _;
 use metadata::rewrite::has_outdated_words;
 
 use super::finished::AlbumWords;
@@ -55,28 +54,6 @@ impl ExportPurpose {
     /// Whether a photo is left out while another album hides a part of it.
     pub(crate) fn withholds_hidden(self) -> bool {
         self.is_for_others() || !self.keeps_place()
-    }
-
-    /// What has to be overwritten in this stored file, for a sender that cannot change its length. Only an MP4 or a MOV can lose its
-    /// place in this way, so any other file is refused if it has to. Blocks.
-    pub fn changes_to(self, stored: &Path) -> Result<FilmChanges> {
-        if self.keeps_place() {
-            return Ok(FilmChanges::default());
-        }
-
-        let kind = UndecodedMedia::sniff(&read_head(stored).map_err(|error| read_failure(&error))?);
-        if !kind.is_some_and(|kind| kind.is_film() && !kind.is_stream()) {
-            return Err(cannot_check("the metadata of this type of file"));
-        }
-
-        let film = File::open(stored).map_err(|error| read_failure(&error))?;
-        let notes = self.notes_of(&film, &AlbumWords::default());
-
-        let changes = FilmChanges::find(film, notes).map_err(|error| read_failure(&error))?;
-        match changes.unread {
-            Some(part) => Err(cannot_check(part)),
-            None => Ok(changes),
-        }
     }
 
     /// Which notes a video keeps. Its words stay or go as a whole. Blocks.

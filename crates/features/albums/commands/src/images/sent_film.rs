@@ -14,12 +14,14 @@ use node::photos::photo::Photo;
 use store::{BlobError, Blobs};
 use versions::finishing::read_place;
 
-use super::finished::{AlbumWords, is_set_by_member};
+use super::finished::{AlbumWords, Finishing, is_set_by_member};
 use super::purpose::{ExportPurpose, KEEP_GPS_HINT, cannot_check};
 use commands_core::prelude::*;
 
 /// Most bytes of a film's new end that are read at a time.
 const PIECE_BYTES_MAX: u64 = 1 << 20;
+/// The formats into which ffmpeg writes no date.
+const DATELESS: [UndecodedMedia; 2] = [UndecodedMedia::Mts, UndecodedMedia::Mpeg];
 
 /// What the album says of a file that is not made anew.
 #[derive(Debug, Clone, Default, PartialEq, Serialize, Deserialize)]
@@ -28,12 +30,15 @@ pub struct FilmFacts {
     words: AlbumWords,
     /// It is 0 for a format that cannot state a turn.
     turn: u16,
+    /// Whether the album shows such a file turned.
+    lacks_turn: bool,
     /// These two are present if a member has set them.
     taken: Option<String>,
     place: Option<(f64, f64)>,
     /// The date that the file came into the album with. It may tell the zone of a new one.
     added_as: Option<String>,
-    is_film: bool,
+    /// Whether it is a video whose copy by ffmpeg can state a date.
+    is_copied_with_date: bool,
     /// Whether it is an MP4 or a MOV. Any other video is corrected only if it is copied anyway.
     is_correctable: bool,
 }
@@ -52,10 +57,11 @@ impl FilmFacts {
         FilmFacts {
             words: AlbumWords::of(among, photo, named),
             turn: if is_correctable { turn } else { 0 },
+            lacks_turn: turn != 0 && !is_correctable,
             taken: corrected(Field::Taken).and_then(|photo| photo.taken()).as_deref().map(RoughDate::told),
             place: corrected(Field::Place).and_then(|photo| photo.place()),
             added_as: film.taken.clone(),
-            is_film: kind.is_some_and(UndecodedMedia::is_film),
+            is_copied_with_date: kind.is_some_and(|kind| kind.is_stream() && !DATELESS.contains(&kind)),
             is_correctable,
         }
     }
@@ -71,8 +77,16 @@ impl FilmFacts {
 
     /// Whether a member has set a date or a place that this file cannot be given, as with a RAW.
     pub(crate) fn lacks_corrections(&self, purpose: ExportPurpose) -> bool {
-        let is_corrected = self.is_correctable || (self.is_film && !purpose.keeps_place());
+        let is_exact = self.taken.as_ref().is_some_and(|taken| taken.contains('T'));
+        let is_corrected =
+            self.is_correctable || (self.is_copied_with_date && is_exact && !purpose.keeps_place());
         !is_corrected && (self.taken.is_some() || (self.place.is_some() && purpose.keeps_place()))
+    }
+
+    /// Whether it leaves without the album's turn, date or place, because its `finishing` does not make it anew.
+    pub fn stays_uncorrected(&self, finishing: Option<&Finishing>, purpose: ExportPurpose) -> bool {
+        let keeps_format = finishing.is_none_or(|finishing| finishing.only_strips);
+        keeps_format && (self.lacks_turn || self.lacks_corrections(purpose))
     }
 
     /// Whether the stored file may not go out as it is.
@@ -132,6 +146,15 @@ impl SentFilm {
 
         let (kept_len, end) = new_end.unwrap_or((stored_len, Vec::new()));
         Ok(Some(SentFilm { changes, kept_len, size: kept_len + end.len() as u64, end: End::Bytes(end), tag }))
+    }
+
+    /// What has to be overwritten in a stored file, for a sender that cannot change its length. Blocks.
+    pub fn find_changes(stored: &Path, purpose: ExportPurpose) -> Result<FilmChanges> {
+        match SentFilm::find(stored, purpose, &FilmFacts::default())? {
+            None => Ok(FilmChanges::default()),
+            Some(film) if film.kept_len == film.size => Ok(film.changes),
+            Some(_) => Err(cannot_check("the metadata of this type of file")),
+        }
     }
 
     /// Differs between two films that are made of the same stored file.

@@ -29,7 +29,7 @@ pub struct FinishedList {
     pub stored: OriginalFiles,
     /// By the hashes of those that are not sent as they are.
     pub finishings: BTreeMap<Hex<BlobHash>, Finishing>,
-    /// By the hashes of the others.
+    /// What the album says of each file, by its hash.
     #[serde(default, skip_serializing_if = "BTreeMap::is_empty")]
     pub films: BTreeMap<Hex<BlobHash>, FilmFacts>,
 }
@@ -81,9 +81,8 @@ impl Command for ListFinished {
                     continue;
                 }
                 finishings.insert(image.hash.into(), finishing);
-            } else {
-                films.insert(image.hash.into(), image.film_facts);
             }
+            films.insert(image.hash.into(), image.film_facts);
 
             let size = sizes.get(&image.hash).copied().unwrap_or(image.size);
             stored.files.push(OriginalFile {

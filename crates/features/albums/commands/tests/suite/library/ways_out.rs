@@ -286,6 +286,12 @@ fn a_camcorders_video_goes_to_others_with_only_its_pictures_and_sound_when_read_
                 .unwrap();
         assert!(said.contains("codec_type=audio") && !said.contains("Kathmandu"), "{said}");
     }
+
+    home.ok(&["set-date", "b.mkv", "d.mts", "--to", DATE]);
+    assert_eq!(
+        home.json(&["export", "dated", "b.mkv", "d.mts", "--size", "100"])["uncorrected"],
+        json!(["d.mts"])
+    );
 }
 
 #[test]
