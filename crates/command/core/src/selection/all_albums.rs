@@ -225,7 +225,13 @@ impl<'a> Shelf<'a> {
         }
         match (unknown.len() == self.albums.len(), unknown.pop()) {
             (true, Some(failure)) => {
-                Err(Failure { message: format!("{}, nor in another album", failure.message), ..failure })
+                // Without the flag the offered list would need an entered album, and would show only that.
+                let hint = failure.hint.replace("\0/getImages lists", "\0/getImages --all-albums lists");
+                Err(Failure {
+                    message: format!("{}, nor in another album", failure.message),
+                    hint,
+                    ..failure
+                })
             }
             _ => Ok(found),
         }

@@ -28,6 +28,7 @@ use commands_core::entrances::announcements::Extent;
 use commands_core::entrances::{Record, checked_label, new_secret};
 use commands_core::outsiders::OutgoingPhoto;
 use commands_core::prelude::*;
+use commands_core::selection::chosen::ChosenPhotos;
 use commands_core::selection::select::SelectFlags;
 
 /// Held from reading a link until it is written, so that of two changes at once neither is lost.
@@ -39,6 +40,9 @@ pub(crate) struct ChangeFlags {
     /// Change the link with this id; settings for which you give no flag stay as they are
     #[arg(long, value_name = "ID", conflicts_with_all = ["end", "update", "resend", "view"])]
     change: Option<String>,
+    /// Let the link show only these photos, by names or patterns, in place of its selection
+    #[arg(value_name = "NAME", requires = "change")]
+    images: Vec<String>,
     /// Remove the link's selection of photos; selection flags then make a new one
     #[arg(long, requires = "change")]
     all_photos: bool,
@@ -87,6 +91,8 @@ impl ChangeFlags {
 
         let flags = if self.answers != AnswerChangeFlags::default() {
             "flags about answers are"
+        } else if !self.images.is_empty() {
+            "names of photos are"
         } else if self.select != SelectFlags::default() {
             "flags that choose images are"
         } else if self.dry_run {
@@ -107,7 +113,7 @@ impl ChangeFlags {
         let request = ChangeLink {
             id,
             all_photos: self.all_photos,
-            select: self.select,
+            select: SelectFlags { typed_names: self.images, ..self.select },
             password: None,
             no_password: self.no_password,
             originals: (self.originals || self.no_originals).then_some(self.originals),
@@ -227,6 +233,10 @@ impl Command for ChangeLink {
         self.password = Some(password);
     }
 
+    fn typed_names(&mut self) -> Option<TypedNames<'_>> {
+        Some(TypedNames::new(&mut self.select.typed_names).unique())
+    }
+
     fn bears_mistyped_selection(&self) -> bool {
         self.dry_run
     }
@@ -331,17 +341,25 @@ impl ChangeLink {
         told.look_up(node, Some(album.into()), progress_sender).await?;
         let check = move |node: &Snapshot| {
             let album = album_here(node, album)?;
+
+            // As in `publish`, names and the flags beside them choose once.
+            if !told.typed_names.is_empty() {
+                let chosen = ChosenPhotos::selected_by(node, album, told)?;
+                return Ok((Vec::new(), SelectFlags::default(), Some(chosen)));
+            }
+
             told.find(node, album)?;
             settle_order(node, album, &mut typed)?;
-            Ok::<_, Failure>((keys_of_people(album, &told), typed))
+            Ok::<_, Failure>((keys_of_people(album, &told), typed, None))
         };
-        let (people, typed) = node.read_snapshot(check).await??;
+        let (people, typed, chosen) = node.read_snapshot(check).await??;
 
-        if self.all_photos {
+        let replaces_selection = self.all_photos || chosen.is_some();
+        if replaces_selection {
             link.select = SelectFlags { stacks: true, ..SelectFlags::default() };
-            link.chosen = None;
+            link.chosen = chosen;
         }
-        if self.all_photos || !people.is_empty() {
+        if replaces_selection || !people.is_empty() {
             link.people = people;
         }
         link.select = merged(link.select, typed);

@@ -19,12 +19,14 @@ use crate::selection::{keys_of_people, settle_order};
 use crate::space::WebSpace;
 use crate::update::{Care, update};
 use commands_core::arguments::place::PlaceFlags;
+use commands_core::arguments::spaced_names::file_extension;
 use commands_core::arguments::when;
 use commands_core::entrances::shared_album::AlbumToShow;
 use commands_core::entrances::{Record, checked_label, folder_of, new_secret};
 use commands_core::prelude::*;
 use commands_core::progress::report_progress;
 use commands_core::selection::chosen::ChosenPhotos;
+use commands_core::selection::image_choice::looks_like_pattern;
 use commands_core::selection::select::SelectFlags;
 
 /// Number of links that one machine keeps current.
@@ -96,6 +98,12 @@ impl Typed for Arguments {
             let hint = "add --url with the address at which browsers find it";
             return Err(Failure::new(Code::Usage, "a web space needs --url", hint));
         }
+
+        // With `--url`, a first photo would be taken for the place, and the link could show the whole album.
+        if self.space.as_deref().is_some_and(|word| !is_place(word) && is_name_of_photo(word)) {
+            let hint = "put it before the names, or leave out --url to use the last web space";
+            return Err(Failure::new(Code::Usage, "--url needs the PLACE of the web space", hint));
+        }
         self.select.typed_names = first_name.into_iter().chain(self.images).collect();
 
         // Flattened, they would ask for the `--place` that selects images.
@@ -122,6 +130,11 @@ impl Typed for Arguments {
             None => DoorTask::Ask(request.into()),
         })
     }
+}
+
+fn is_name_of_photo(word: &str) -> bool {
+    let ending = file_extension(word).unwrap_or_default().to_ascii_lowercase();
+    looks_like_pattern(word) || album_import::IMAGE_ENDINGS.contains(&ending.as_str())
 }
 
 #[derive(Debug, Clone, PartialEq, Serialize, Deserialize)]

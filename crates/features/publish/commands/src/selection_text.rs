@@ -1,5 +1,6 @@
 //! The flags of a link's selection, taken one by one: to change some of them, and to tell people what they are.
 
+use clap::ValueEnum as _;
 use commands_core::prelude::*;
 use commands_core::selection::select::{FilterChoice, SelectFlags};
 use commands_core::selection::typed_dates::TakenChoice;
@@ -44,6 +45,7 @@ pub(super) fn flags_text(select: &SelectFlags) -> String {
         FilterChoice::None => "none".to_owned(),
         FilterChoice::With(name) => name.clone(),
     });
+    let per = select.per.and_then(|per| per.to_possible_value());
 
     let mut flags = vec![
         ("match", select.matching.as_ref().map(|matching| matching.search.clone())),
@@ -58,7 +60,7 @@ pub(super) fn flags_text(select: &SelectFlags) -> String {
         ("filter", filter),
         ("copies", select.copies.map(|count| count.to_string())),
         ("limit", select.limit.map(|count| count.to_string())),
-        ("per", select.per.map(|per| per.name().to_owned())),
+        ("per", per.map(|per| per.get_name().to_owned())),
         ("offset", (select.offset > 0).then(|| select.offset.to_string())),
     ];
     flags.extend(select.tags.iter().map(|tag| ("tag", Some(tag.clone()))));

@@ -181,13 +181,8 @@ impl GroupChoice {
     /// As `new`. Each name may be of another album.
     fn on_shelf(shelf: &Shelf<'_>, ImageChoice { names, select }: ImageChoice) -> Result<Self> {
         refuse_per(&select)?;
-        let mut named: Option<HashSet<BlobHash>> = None;
-        for name in names {
-            let choice = ImageChoice::from_names(vec![name]);
-            let entries = shelf.find_in_each(&|album| choice.find(shelf.node, album))?;
-            named.get_or_insert_default().extend(entries.iter().map(|(_, view)| view.image.hash));
-        }
-        Ok(Self { named, select })
+        let files = commands_core::selection::select::files_named(shelf, &names)?;
+        Ok(Self { named: (!names.is_empty()).then(|| files.into_iter().collect()), select })
     }
 
     /// As `matching`, with twins folded, and over all albums with each file once. So a group may be left with one entry.

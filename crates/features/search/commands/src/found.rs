@@ -51,7 +51,7 @@ pub(super) async fn select_page(
     // The reply itself names the words that no photo has, and offers the weaker guesses.
     let is_explained = !explanation.unmatched.is_empty() || !weaker_files.is_empty();
     if let Some(words) = explanation.emptied_by.as_ref().filter(|_| files.is_empty() && !is_explained) {
-        select.emptied_report.note_words(words);
+        select.report.note_words(words);
     }
 
     let read_page = move |shelf: &Shelf<'_>| {

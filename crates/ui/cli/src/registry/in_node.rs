@@ -33,7 +33,7 @@ use commands_core::control::{FollowMessages, Watch, lines};
 use commands_core::edits::with_edit_guard;
 use commands_core::entrances::AudiencesBefore;
 use commands_core::prelude::blocking;
-use commands_core::selection::select::{EmptiedReport, TieReport};
+use commands_core::selection::select::SelectionReport;
 use commands_core::selection::shared_names::SharedNames;
 use commands_core::selection::short_names;
 use gallery_api::page_command::{InAllAlbums, PageCommand};
@@ -157,16 +157,20 @@ async fn check_and_run(
         request.agreed = agreed;
     }
     Box::pin(succession_commands::before_edit::follow_hand_overs(node, &request)).await?;
-    let (mut match_doubts, mut tie_report) = (Vec::new(), TieReport::default());
-    let mut emptied_report = EmptiedReport::default();
+    let (mut match_doubts, mut selection_report) = (Vec::new(), SelectionReport::default());
     let album = if request.is::<InAllAlbums>() { Some(ALL_ALBUMS.into()) } else { request.album.clone() };
     if let Some(select) = request.selection() {
         Box::pin(select.look_up(node, album.clone(), progress_sender)).await?;
-        (match_doubts, tie_report) = (select.doubts(), select.listen_for_tie());
-        emptied_report = select.listen_for_emptied();
+        (match_doubts, selection_report) = (select.doubts(), select.listen());
     }
     if let Some(change) = request.get::<ChangeLink>() {
         match_doubts = Box::pin(change.match_doubts(node, progress_sender)).await?;
+
+        // Its names are those of the link's album, which need not be the current one.
+        if !change.select.typed_names.is_empty() {
+            let album_of_link = Box::pin(publish_commands::album_of_link(node, &change.id)).await?;
+            request.album = Some(album_of_link.into());
+        }
     }
     if let Some((patterns, paths)) = exclusions_of(&request).filter(|(patterns, _)| !patterns.is_empty()) {
         match_doubts = blocking(move || exclusion_doubts(&patterns, &paths)).await;
@@ -224,7 +228,7 @@ async fn check_and_run(
         Err(failure) => {
             let failure = with_offline_hint(with_privacy_hint(failure), node);
             let Some(part) = failure.any_reply().cloned() else {
-                return Err(emptied_report.explain(failure));
+                return Err(selection_report.explain(failure));
             };
             (part, Some(failure))
         }
@@ -232,8 +236,8 @@ async fn check_and_run(
 
     // 5. Add the warnings to those that the command has found itself.
     reply.warnings.match_doubts = match_doubts;
-    reply.warnings.emptied_by = emptied_report.emptied_by();
-    reply.warnings.tie = tie_report.tie();
+    reply.warnings.emptied_by = selection_report.emptied_by();
+    reply.warnings.tie = selection_report.tie();
     if let Some(heirs_before) = heirs_before
         && let Some(warning) = Box::pin(heirs_before.of_written_album(node)).await
     {

@@ -139,7 +139,7 @@ impl SelectFlags {
 }
 
 /// The files that these names and patterns mean, each once and in the typed order. Each name may be of another album.
-fn files_named(shelf: &Shelf<'_>, names: &[String]) -> Result<Vec<BlobHash>> {
+pub fn files_named(shelf: &Shelf<'_>, names: &[String]) -> Result<Vec<BlobHash>> {
     let mut files = Vec::new();
     for name in names {
         let choice = ImageChoice::from_names(vec![name.clone()]);

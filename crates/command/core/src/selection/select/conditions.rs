@@ -14,7 +14,7 @@ use node::custody::further::FurtherCopies;
 use node::images::pattern::Pattern;
 use node::photos::pool::Pool;
 
-use super::emptied::{EmptiedReport, Outcome, quoted};
+use super::report::{Outcome, SelectionReport, quoted};
 use super::{FilterChoice, RatingChoice, SelectFlags};
 use crate::prelude::*;
 use crate::selection::by_words::Matches;
@@ -88,7 +88,8 @@ impl<'a> Conditions<'a> {
     fn apply<T>(
         &self,
         images: &mut Vec<T>,
-        report: &EmptiedReport,
+        album: &Album,
+        report: &SelectionReport,
         meets: impl Fn(&T, &Condition<'a>) -> bool,
     ) {
         if images.is_empty() {
@@ -99,7 +100,7 @@ impl<'a> Conditions<'a> {
             images.retain(|image| meets(image, condition));
             if images.is_empty() {
                 // The flag of `take_indexed_flag` comes before all of these.
-                report.note(Outcome::Emptied(position + 1, flag.clone()));
+                report.note_flag(album, position + 1, flag);
                 return;
             }
         }
@@ -133,7 +134,7 @@ impl SelectFlags {
     ) -> Result<Vec<EntryRef<'a>>> {
         let conditions = self.conditions(node, album, &[])?;
         conditions
-            .apply(&mut entries, &self.emptied_report, |entry, accepts| accepts(Candidate::Live(*entry)));
+            .apply(&mut entries, album, &self.report, |entry, accepts| accepts(Candidate::Live(*entry)));
         Ok(entries)
     }
 
@@ -159,7 +160,7 @@ impl SelectFlags {
         }
 
         let conditions = self.conditions(node, album, &trash)?;
-        conditions.apply(&mut views, &self.emptied_report, |view, accepts| accepts(Candidate::Read(view)));
+        conditions.apply(&mut views, album, &self.report, |view, accepts| accepts(Candidate::Read(view)));
         Ok(views)
     }
 
@@ -184,7 +185,7 @@ impl SelectFlags {
             };
 
         if entries.is_empty() && album.image_count() > 0 {
-            self.emptied_report.note(Outcome::Emptied(0, flag));
+            self.report.note_flag(album, 0, &flag);
         }
         entries
     }

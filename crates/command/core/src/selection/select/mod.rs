@@ -7,11 +7,11 @@
 mod across;
 mod chapter_flag;
 mod conditions;
-mod emptied;
 mod find;
 mod page;
 mod per_flag;
 mod rating_flag;
+mod report;
 mod stacks;
 mod tie;
 
@@ -21,17 +21,18 @@ use crdt::FactId;
 use node::images::pattern::Pattern;
 use node::photos::stars::MergedRatings;
 
+pub use self::across::files_named;
 pub use self::chapter_flag::{ChapterChoice, chapter_titled, checked_title, refuse_further_chapters};
 pub(crate) use self::conditions::name_matches;
 pub use self::conditions::users_named;
-pub use self::emptied::EmptiedReport;
-pub(crate) use self::emptied::emptied_text;
 pub use self::find::SelectedImages;
 pub(crate) use self::page::SHORT_PAGE;
 pub use self::per_flag::Per;
 pub use self::rating_flag::RatingChoice;
+pub use self::report::SelectionReport;
+pub(crate) use self::report::emptied_text;
 pub use self::stacks::{NoStacksFlag, StackFlags, placed_entries, stack_remark};
-pub use self::tie::{Tie, TieReport};
+pub use self::tie::Tie;
 use crate::arguments::when;
 use crate::prelude::*;
 use crate::selection::by_words::MatchChoice;
@@ -118,14 +119,10 @@ pub struct SelectFlags {
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]
     pub is_page: bool,
-    /// Where the selection reports that `limit` cuts through a tie.
+    /// Where the selection reports a tie, and the flag that has left nothing.
     #[arg(skip)]
     #[serde(skip)]
-    pub tie_report: TieReport,
-    /// Where the selection reports which flag has left nothing.
-    #[arg(skip)]
-    #[serde(skip)]
-    pub emptied_report: EmptiedReport,
+    pub report: SelectionReport,
     /// Whether a stack counts as one image. Commands that know stacks set it by their `StackFlags`.
     #[arg(skip)]
     #[serde(skip_serializing_if = "std::ops::Not::not")]

@@ -4,7 +4,7 @@ use crdt::ImageView;
 use crdt::note::RoughDate;
 
 use super::SelectFlags;
-use super::emptied::Outcome;
+use super::report::Outcome;
 use crate::prelude::*;
 
 /// What `--per` groups the images by.
@@ -22,16 +22,6 @@ pub enum Per {
 }
 
 impl Per {
-    /// As it is typed.
-    pub fn name(self) -> &'static str {
-        match self {
-            Self::Day => "day",
-            Self::Month => "month",
-            Self::Year => "year",
-            Self::Member => "member",
-        }
-    }
-
     /// A text that sorts as the groups do. `None` if the image's date is missing or too rough: a scan of 1965 is in no month.
     fn group_of(self, node: &Snapshot, view: &ImageView) -> Option<String> {
         let length = match self {
@@ -62,7 +52,7 @@ impl SelectFlags {
             }
         }
         if groups.is_empty() && !views.is_empty() {
-            self.emptied_report.note(Outcome::Undated);
+            self.report.note(Outcome::Undated);
         }
         groups.into_values().flat_map(|group| group.into_iter().take(limit)).collect()
     }

@@ -1,8 +1,6 @@
 //! Tells that `--limit` has cut through a *tie*: images that `--sort` ranks equal, of which only some are selected. "The best 30"
 //! may leave out photos that are just as good, and whoever asked for them should know.
 
-use std::sync::{Arc, OnceLock};
-
 use super::SelectFlags;
 use crate::prelude::*;
 
@@ -33,38 +31,13 @@ impl Tie {
     }
 }
 
-/// Carries a [`Tie`] from the selection, deep inside a command, to the registry, which adds it to the reply. All clones of a request's
-/// flags share one. By default nobody listens.
-#[derive(Debug, Clone, Default)]
-pub struct TieReport(Option<Arc<OnceLock<Tie>>>);
-
-/// It is no part of what the flags select.
-impl PartialEq for TieReport {
-    fn eq(&self, _other: &Self) -> bool {
-        true
-    }
-}
-
-impl TieReport {
-    pub fn tie(&self) -> Option<Tie> {
-        self.0.as_ref()?.get().copied()
-    }
-}
-
 impl SelectFlags {
-    /// Returns the report that selections by these flags will fill.
-    pub fn listen_for_tie(&mut self) -> TieReport {
-        self.tie_report = TieReport(Some(Arc::default()));
-        self.tie_report.clone()
-    }
-
     /// `keys` are those of all matching images, in their order.
     pub(super) fn report_tie<K: PartialEq>(&self, keys: &[K]) {
-        if let Some(report) = &self.tie_report.0
-            && let Some(limit) = self.limit.filter(|_| !self.is_page)
+        if let Some(limit) = self.limit.filter(|_| !self.is_page)
             && let Some(tie) = Tie::at_limit(keys, self.offset, limit)
         {
-            report.get_or_init(|| tie);
+            self.report.note_tie(tie);
         }
     }
 }

@@ -283,6 +283,14 @@ fn names_patterns_and_flags_select_together() {
     assert_eq!(alice.json(&words("guest-link --taken 2021 --yes"))["chosen"], 1);
     let link = alice.json(&words("publish space a.jpg b --url http://127.0.0.1:0 --yes"));
     assert_eq!(link["chosen"], 2, "{link}");
+    let without_place = words("publish a.jpg --url http://127.0.0.1:0 --yes");
+    assert_eq!(error(&alice, &without_place)["code"], "usage");
+
+    // The names are those of the link's album, whichever is entered.
+    alice.ok(&words("create-album other"));
+    let changed = alice.json(&["published", "--change", link["id"].as_str().unwrap(), "c", "--yes"]);
+    assert_eq!(changed["link"]["chosen"], 1, "{changed}");
+    assert_eq!([&changed["gained"], &changed["lost"]], [1, 2], "{changed}");
 }
 
 #[test]
@@ -290,8 +298,11 @@ fn an_empty_selection_says_what_emptied_it() {
     let world = World::new();
     let (alice, _up) = album(&world);
 
+    alice.ok(&words("tag best b.jpg"));
+
     for (line, expected) in [
-        ("get-images --taken 2019 --tag bets", "--tag bets"),
+        ("get-images --taken 2019 --tag bets", "--tag bets (did you mean best?)"),
+        ("get-images a.jpg --tag best", "--tag best"),
         ("get-images --taken 2019 --min-rating 1", "--min-rating"),
         ("get-images --match Paris,2021", "\"2021\" in --match"),
         ("search Paris 2021", "\"2021\""),
