@@ -5,7 +5,7 @@
 //!
 //! | | a person | a script |
 //! |---|---|---|
-//! | a command that does not exist | is guessed; the guess is carried out if it only reads | fails |
+//! | a command that does not exist | is guessed; the guess is carried out if it is harmless | fails |
 //! | `# text` | is chat | is a comment |
 
 use super::Invocation;
@@ -113,20 +113,21 @@ impl LineReader<'_> {
         }
     }
 
-    /// The one thing that a refused line can mean, if that only reads. The person is shown its real command.
-    /// Errors: the line's `failure`, which carries the guess if that would change something.
+    /// The one thing that a refused line can mean, if that is harmless. The person is shown its real command.
+    /// Errors: the line's `failure`, which carries any other guess.
     fn guess_meaning(&self, line: &str, failure: Failure) -> Result<LineMeaning> {
         let Ok(TypedLine::Command(words)) = command_line::read(line) else { return Err(failure) };
         let Some(guess) = cli::usage::sole_guess(&words) else { return Err(failure) };
         let quoted: Vec<_> = guess.iter().map(|word| quote_if_needed(word)).collect();
         let guessed_line = format!("/{}", clean(&quoted.join(" ")));
 
-        let only_reads = |meaning: &LineMeaning| match meaning {
+        let is_harmless = |meaning: &LineMeaning| match meaning {
+            _ if cli::usage::is_harmless_short_form(&words, &guess) => true,
             LineMeaning::Task(DoorTask::Ask(request), ..) => request.only_looks(),
             LineMeaning::Task(DoorTask::Local(_), ..) | LineMeaning::Help(_) => true,
             _ => false,
         };
-        let Some(meaning) = self.read_command(&guess).ok().filter(only_reads) else {
+        let Some(meaning) = self.read_command(&guess).ok().filter(is_harmless) else {
             // A guess that the hint does not name would be a surprise.
             if !failure.suggests_name() {
                 return Err(failure);

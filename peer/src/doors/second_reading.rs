@@ -108,7 +108,7 @@ pub(crate) async fn parse_again<T>(
     }
     let Ok(TypedLine::Command(mut words)) = command_line::read(typed) else { return parsed };
 
-    // This ends, because the resolver returns words only if it has joined some of them, or moved a value to the end.
+    // This ends, because the resolver returns words only if it has joined some of them, or put them in the right order.
     while let Err(failure) = &parsed
         && let Some(line) = RefusedLine::new(&words, Spelling::Slash, failure)
     {

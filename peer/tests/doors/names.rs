@@ -134,7 +134,11 @@ fn an_entry_without_a_file_never_takes_the_name_of_a_file_that_is_here() {
     let run = alice.run(&[], &format!("/addImage dog.bmp {} 7\n", "ab".repeat(32)));
     assert!(run.code != 0 && run.err.contains("dog.bmp adds the file"), "{run:?}");
 
-    let run = alice.run(&[], &format!("/addImage cat.bmp abc123 2048\n/addImage dog.bmp {hash} 7\n"));
+    let run = alice.run(&[], "/addImage cat.bmp Summer 2026\n");
+    assert!(run.code != 0 && run.err.contains("cat.bmp adds the file"), "{run:?}");
+    assert!(alice.names().is_empty());
+
+    let run = alice.run(&[], &format!("/addImage cat.bmp\n/addImage dog.bmp {hash} 7\n"));
     assert!(run.code == 0 && !run.out.contains("without a file"), "{run:?}");
     assert_eq!(alice.json(&["add-image", "cat.bmp", "dog.bmp"])["already"].as_array().unwrap().len(), 2);
     assert_eq!(alice.names().len(), 2);

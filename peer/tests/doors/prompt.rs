@@ -214,7 +214,7 @@ fn the_one_line_that_was_meant_stands_in_the_input() {
 
     for (typed, meant, reply) in [
         ("/rate laek.bmp 4", "/rate lake.bmp 4", "rated lake.bmp 4"),
-        ("/tag lake.bmp water", "/tag water lake.bmp", "tag water on lake.bmp"),
+        ("/info ./lake.bmp", "/info lake.bmp", "lake.bmp"),
         ("/ls --revrse", "/ls --reverse", "lake.bmp"),
         ("/rm lake", "/removeImage lake.bmp", "removed lake.bmp"),
     ] {
@@ -228,10 +228,12 @@ fn the_one_line_that_was_meant_stands_in_the_input() {
     }
 
     // After a paste, Enter runs nothing.
-    alice.does("/q\r/list", "not run: /list");
+    alice.does("/bye\r/list", "not run: /list");
+
+    // These need no second Enter.
+    alice.does("/create lakes", "created lakes");
+    alice.does("/enter trip", "taken as /enterAlbum trip");
     alice.types("/q\r");
-    alice.line("/quit");
-    alice.types("\r");
     assert_eq!(alice.ends(), 0);
 }
 
@@ -366,7 +368,7 @@ fn a_newcomer_who_mistypes_gets_there() {
     let wrong = guesses.iter().find(|guess| **guess != right).unwrap();
 
     let mut bob = Person::sit(&world, "bob");
-    bob.above("Type /register NAME to begin");
+    bob.above("Type /register NAME");
     let asks = |bob: &mut Person, question: &str| {
         bob.until(question, |screen| screen.text(screen.row) == question);
     };

@@ -84,7 +84,7 @@ const DELETING: &[&str] =
 
 /// These take free text, a new name, a code, a number, an address, or the name of a device or a vault.
 const WITHOUT_NAMES: &str = "register login recover set-name link revoke-device escrow create-album rename-album describe-album \
-    search faces name-faces undo delete-set-aside remove-vault join guest-proxy tv publish web-space say watch block unblock \
+    search faces name-faces undo delete-set-aside remove-vault join guest-proxy tv publish published web-space say watch block unblock \
     notices connect storage diff help";
 
 fn run(home: &Home<'_>, line: &str) -> Run {
@@ -252,7 +252,7 @@ fn first_guesses_work_or_name_a_line_that_does() {
         ("ls beach", "get-images --tag beach"),
         ("members other", "members --album other"),
         ("log a.bmp", "log --image a.bmp"),
-        ("tag a.bmp sea", "tag sea a.bmp"),
+        ("tag a.bmp photo", "tag photo a.bmp"),
         ("tag Summer in Rome a.bmp", "tag 'Summer in Rome' a.bmp"),
         ("copy-image a.bmp Summer 2026", "copy-image a.bmp --to 'Summer 2026'"),
         ("set-date a.bmp 2024-07-01", "set-date a.bmp --to 2024-07-01"),
@@ -280,7 +280,7 @@ fn first_guesses_work_or_name_a_line_that_does() {
         ("join trip", 2, "calotype enter-album trip enters"),
         ("enter-album new --no-input", 4, "calotype create-album new makes"),
         ("invite bob viewer", 4, "calotype add-user bob --role viewer adds"),
-        ("info *.bmp", 4, "calotype get-metadata --name '*.bmp'"),
+        ("info *.bmp", 4, "calotype get-metadata '*.bmp'"),
         ("chat hello there", 2, "calotype say hello there"),
         ("ls -l", 2, "calotype get-metadata"),
         ("applyFilter", 2, "calotype filter NAME RECIPE"),
@@ -309,6 +309,8 @@ fn a_line_with_one_harmless_reading_is_carried_out() {
         ("rate 5 photo (1).bmp", "rated photo (1).bmp 5"),
         ("Rate 4 a", "rated a.bmp 4"),
         ("turn 90 a.bmp", "turned a.bmp"),
+        ("tag a.bmp photo.bmp harbour", "tag harbour on"),
+        ("untag a.bmp harbour", "tag harbour off"),
         ("FILTER black and white a.bmp", "of a.bmp"),
     ] {
         let result = run(&alice, line);
@@ -320,6 +322,11 @@ fn a_line_with_one_harmless_reading_is_carried_out() {
     world.image("2.bmp", 70);
     alice.ok(&["add-image", "2.bmp"]);
     assert_eq!(run(&alice, "rate 2 a.bmp").code, 2);
+
+    // And here the last word may be a misspelt photo.
+    for line in ["tag a.bmp nowhere.bmp", "tag a.bmp IMG_002", "tag photo harbour"] {
+        assert_ne!(run(&alice, line).code, 0, "{line}");
+    }
 }
 
 #[test]

@@ -260,7 +260,7 @@ fn check_scale(part: &Part, filter: &'static str) -> Checked {
         return Ok(());
     }
 
-    let advice = format!("type {} without a number; \0/filters shows the scale of {filter}", part.name);
+    let advice = format!("type {} without a number; \0/filters -v shows the scale of {filter}", part.name);
     Err(refusal(filter, "value", "on the scale of this filter", number, advice))
 }
 

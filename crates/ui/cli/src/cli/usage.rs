@@ -6,7 +6,7 @@ use super::plain_words::plain_words;
 use super::suggest::Suggester;
 use super::suggest::arguments::with_arguments;
 use super::suggest::opposites::are_opposite_flags;
-pub use super::suggest::sole_guess::sole_guess;
+pub use super::suggest::sole_guess::{is_harmless_short_form, sole_guess};
 use crate::api::{Cause, Code, Failure, Hint};
 use crate::cli::names::{self, Spelling};
 use crate::cli::parse::parser_for;

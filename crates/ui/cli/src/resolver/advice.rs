@@ -146,7 +146,7 @@ impl Adviser<'_> {
         Some(format!("the file or folder comes last: {}", self.line.offer(&arguments, &[])))
     }
 
-    /// `/tag a.jpg sea`
+    /// `/namePerson a.jpg Anna`
     fn other_order(&self) -> Option<Failure> {
         let [first, second] = self.grammar.slots[..] else { return None };
 
@@ -332,8 +332,7 @@ impl Adviser<'_> {
         arguments.dedup();
 
         let offer = self.line.offer(&arguments, &[]);
-        let failure = with_correction(self.failure, "an image is named without its folder:", offer);
-        self.grammar.takes(Thing::Image).then_some(failure)
+        Some(with_correction(self.failure, "an image is named without its folder:", offer))
     }
 
     /// `/info *.jpg`. These commands take only one image, and others do the same for several.
@@ -343,11 +342,11 @@ impl Adviser<'_> {
             return None;
         }
 
-        let name_flag = flag_with_value("name", pattern);
+        let pattern = as_argument(pattern);
         match self.line.name.as_str() {
-            "info" => Some(format!("\0/getMetadata {name_flag} shows the details of several images")),
-            "show" | "open" => Some(format!("\0/browse {} shows several images", as_argument(pattern))),
-            "list" => Some(format!("\0/list is for albums, and \0/getImages {name_flag} lists images")),
+            "info" => Some(format!("\0/getMetadata {pattern} shows the details of several images")),
+            "show" | "open" => Some(format!("\0/browse {pattern} shows several images")),
+            "list" => Some(format!("\0/list is for albums, and \0/getImages {pattern} lists images")),
             _ => None,
         }
     }

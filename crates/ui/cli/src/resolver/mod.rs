@@ -9,7 +9,7 @@
 //! | `/info gone.jpg` | the failure says who removed the image, and offers `/restore` |
 //! | `/rateImage my photo.jpg 4` | the words `rateImage`, `my photo.jpg` and `4`, which the door then carries out |
 //! | `/removeImage my photo.jpg` | the line with quotes is offered, because the command deletes or the words have two readings |
-//! | `/rateImage 4 a.jpg`, `/filter sepia a.jpg` | the words in the right order, which the door then carries out |
+//! | `/rateImage 4 a.jpg`, `/tag a.jpg best` | the words in the right order, which the door then carries out |
 //! | `/getImages trip`, `/removeImage lake` | the line that was probably meant is offered |
 //! | `/filter a.jpg sepai and blur` | the failure names the step that is wrong, and offers the corrected line |
 //! | anything else | the failure stays as it is |
@@ -32,10 +32,12 @@ use self::advice::{Adviser, with_correction, with_hint};
 use self::grammar::{Grammar, Slot, Thing};
 use self::knowledge::Knowledge;
 use self::line::Line;
-use self::readings::{Fit, Reader, Reading};
+use self::readings::{Fit, Group, Reader, Reading};
 use crate::cli::names::Spelling;
+use commands_core::arguments::spaced_names::file_extension;
 use commands_core::control::Control;
 use commands_core::prelude::*;
+use commands_core::selection::image_choice::looks_like_pattern;
 use status_commands::meanings::NamedKind;
 
 /// A line that was refused because of its words.
@@ -151,42 +153,57 @@ impl RefusedLine {
         if self.has_unknown_flag_value(knowledge) {
             return None;
         }
-        if let Some(words) = self.with_value_last(best, knowledge) {
+        if let Some(words) = self.in_right_order(best, knowledge, failure) {
             return Some(Verdict::Run(words));
         }
         wrong_recipe().or_else(|| adviser.better_failure(best).map(Verdict::Refuse))
     }
 
-    /// The words of `/rateImage 4 a.jpg` in the right order. `typed` is their best reading in the order in which they stand.
-    fn with_value_last(&self, typed: Option<&Reading>, knowledge: &Knowledge) -> Option<Vec<String>> {
-        // Free text, a new name or a path could as well be a misspelt image. The commands with these values share nothing.
-        let [images, value @ Slot::One(Thing::Stars | Thing::Degrees | Thing::Recipe)] =
-            self.grammar.slots[..]
-        else {
-            return None;
+    /// The words of `/rateImage 4 a.jpg` or `/tag a.jpg best` in the right order. `typed` is their best reading in the order in
+    /// which they stand.
+    fn in_right_order(
+        &self,
+        typed: Option<&Reading>,
+        knowledge: &Knowledge,
+        failure: &Failure,
+    ) -> Option<Vec<String>> {
+        // Free text, a path or a new name of an image could as well be a misspelt image.
+        let is_value = |group: &&Group| {
+            matches!(group.thing, Thing::Stars | Thing::Degrees | Thing::Recipe | Thing::Tag | Thing::NewTag)
         };
-        let last_typed = typed.and_then(|reading| reading.groups.last());
-        let ends_with_value = last_typed.is_some_and(|group| group.fit != Fit::Unknown);
-        if self.grammar.deletes || ends_with_value {
+        let [first, second] = self.grammar.slots[..] else { return None };
+        let typed_value = typed.and_then(|reading| reading.groups.iter().find(is_value));
+        if self.grammar.deletes || typed_value.is_some_and(|group| group.fit != Fit::Unknown) {
             return None;
         }
 
         let readings =
-            Reader::new(&self.line, knowledge).best_readings(&[value, images], &self.line.arguments);
+            Reader::new(&self.line, knowledge).best_readings(&[second, first], &self.line.arguments);
         let best = readings.first().filter(|best| best.is_certain() && best.removed_image().is_none())?;
-        let position = *best.groups.first()?.positions.first()?;
-
-        // Beside an image `sepia.jpg`, the first word of `/filter sepia a.jpg` has a second meaning.
-        let may_be_image = knowledge.meaning(&self.line.words[position], NamedKind::Image).is_some();
         let has_rival = readings.get(1).is_some_and(|other| best.is_rivalled_by(other));
+
+        // Beside an image `sepia.jpg`, the first word of `/filter sepia a.jpg` has a second meaning. Any word can be a new tag, and
+        // so can the misspelt name of an image, such as `IMG_004`.
+        let value = best.groups.iter().find(is_value)?;
+        let word = &self.line.words[*value.positions.first()?];
+        let looks_like_image = file_extension(word).is_some()
+            || looks_like_pattern(word)
+            || word.contains(char::is_numeric)
+            || failure.suggests_name();
+        let may_be_image = knowledge.meaning(word, NamedKind::Image).is_some()
+            || (value.thing == Thing::NewTag && looks_like_image);
         if best.groups.len() < 2 || may_be_image || has_rival {
             return None;
         }
 
-        // No words before the first argument are joined, so it keeps its position.
-        let mut words = self.line.with_reading(best);
-        words[position..].rotate_left(1);
-        Some(words)
+        // The arguments change places, and the flags stay where they are.
+        let mut sorted_groups = best.groups.clone();
+        sorted_groups.sort_by_key(|group| group.thing != first.thing());
+        let mut reading = best.clone();
+        for (group, sorted_group) in reading.groups.iter_mut().zip(sorted_groups) {
+            group.value = sorted_group.value;
+        }
+        Some(self.line.with_reading(&reading))
     }
 
     /// For `/removeImage lake`. Only commands that delete nothing add the extension themselves.

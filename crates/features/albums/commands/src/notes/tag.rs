@@ -79,10 +79,18 @@ impl Command for Tag {
         let which = ImageChoice { names: self.names, select: self.stacks.apply(self.select) }
             .refuse_if_empty("\0/tag beach sunset.jpg")?;
         write_notes(call.node, call.album, Field::Tag, move |node, album, plan| {
+            let views = which.find_stacked(node, album, Reach::Beneath)?;
+
+            // In `/tag lake.jpg dog` the last word is the tag, even if the album has a `dog.jpg`.
+            if matches!(album.image_named(&typed), crdt::Found::One(view) if view.name == typed) {
+                let hint = "the tag comes first: \0/tag beach sunset.jpg";
+                return Err(Failure::new(Code::Usage, format!("{typed} is an image"), hint));
+            }
+
             // The album keeps one spelling.
             let mut known = album.entry_refs().flat_map(|entry| album.tags(&entry.file()));
             let tag = known.find(|tag| is_same_tag(tag, &typed)).unwrap_or(&typed);
-            for view in which.find_stacked(node, album, Reach::Beneath)? {
+            for view in views {
                 // Also an image that has the tag gets it again, so that it stays if somebody takes it off meanwhile.
                 plan.write(&view, tag, Some(YES.to_owned()));
             }

@@ -78,9 +78,6 @@ fn fill_in(suggestion: &str, arguments: &[&str]) -> Option<String> {
         (["copy-image" | "move-image"], [_, ..], [album]) => {
             return Some(offered_line(words[0], &names, &[flag_with_value("to", album)]));
         }
-        (["get-images"], [name], []) => {
-            return Some(offered_line(words[0], &[], &[flag_with_value("name", name)]));
-        }
         // Its argument is the folder to write to.
         (["export"], [_, ..], _) => return None,
         (["export"], [], [first, _, ..]) if first.contains(std::path::is_separator) => {

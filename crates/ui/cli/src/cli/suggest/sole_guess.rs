@@ -1,9 +1,9 @@
-//! Finds the one line that a wrong line can mean. The prompt carries that out if it only reads, and else puts it into the input.
+//! Finds the one line that a wrong line can mean. The prompt carries that out if it is harmless, and else puts it into the input.
 
 use super::Suggester;
 use super::arguments::with_arguments;
 use crate::cli::names::{Spelling, to_camel_case};
-use crate::cli::parse::{parse_line, parser_for};
+use crate::cli::parse::{parse_line, parser_for, prompt_command};
 use crate::cli::properties::commands_asking_for_password;
 use crate::cli::{aliases, command_line};
 use commands_core::selection::image_choice::looks_like_pattern;
@@ -57,6 +57,17 @@ pub fn sole_guess(words: &[String]) -> Option<Vec<String>> {
     Some(guess)
 }
 
+/// Whether a guess is carried out although it does more than read, as that for `/create trip`, `/enter trip` and `/q`. These commands
+/// neither delete nor share anything. Only the beginning of their name counts, since `/stop` or `/new` may mean something else.
+pub fn is_harmless_short_form(words: &[String], guess: &[String]) -> bool {
+    let (Some(typed), Some(name)) = (words.first(), guess.first()) else { return false };
+    let is_harmless = matches!(name.as_str(), "createAlbum" | "enterAlbum" | "quit");
+
+    // `/create link` does not ask for an album of that name.
+    let names_other_command = guess.get(1).is_some_and(|word| prompt_command(word).is_some());
+    is_harmless && name.starts_with(&typed.to_lowercase()) && !names_other_command
+}
+
 #[cfg(test)]
 mod tests {
     use super::*;
@@ -69,7 +80,7 @@ mod tests {
             ("whoami", "status"),
             ("who", "members"),
             ("clock", "getOrSet"),
-            ("list *.jpg", "getImages --name *.jpg"),
+            ("list *.jpg", "getImages *.jpg"),
             ("list members", "members"),
             ("create trip", "createAlbum trip"),
             ("getimges --sort name", "getImages --sort name"),
@@ -81,6 +92,21 @@ mod tests {
             ["photos", "xyzzy", "whoami really", "star", "msg", "redo", "ls trip", "regsiter alice secret"]
         {
             assert_eq!(guess(typed), None, "{typed}");
+        }
+    }
+
+    #[test]
+    fn only_the_beginning_of_a_harmless_command_is_a_short_form() {
+        let is_short_form = |line: &str| {
+            let words = command_line::split(line).unwrap();
+            sole_guess(&words).is_some_and(|guess| is_harmless_short_form(&words, &guess))
+        };
+
+        for line in ["q", "create trip", "create album trip", "enter trip"] {
+            assert!(is_short_form(line), "{line}");
+        }
+        for line in ["stop", "new trip", "create link", "create tag best", "purg a.jpg"] {
+            assert!(!is_short_form(line), "{line}");
         }
     }
 }

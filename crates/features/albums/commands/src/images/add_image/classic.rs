@@ -92,7 +92,8 @@ fn are_paths(name: &str, hash: &str, size: &str, context: &Context<'_>) -> bool 
 
 /// Whether the words are `NAME HASH SIZE` with the name of a file that is here. Then that file is meant, whose name an empty entry
 /// would take away.
-/// Errors: `ambiguous` for a real hash that is not the file's, since nobody may get a file that was not meant.
+/// Errors: `ambiguous` unless HASH is the file's. The members must not get a file that was not meant, or was meant for another
+/// album, as in `/addImage cat.jpg Summer 2026`.
 pub(super) fn is_about_file(words: &[impl AsRef<OsStr>], context: &Context<'_>) -> Result<bool> {
     let [name, hash, size] = words else { return Ok(false) };
     let name = name.as_ref().to_string_lossy();
@@ -103,20 +104,20 @@ pub(super) fn is_about_file(words: &[impl AsRef<OsStr>], context: &Context<'_>) 
     if size.parse::<u64>().is_err() || !path.is_file() || are_paths(&name, &hash, &size, context) {
         return Ok(false);
     }
-    let Some(entry) = parse_classic(words) else { return Ok(true) };
 
-    // The import says why a file cannot be read.
-    let mut hasher = blake3::Hasher::new();
-    let is_read = std::fs::File::open(&path).is_ok_and(|file| hasher.update_reader(file).is_ok());
-    if is_read && BlobHash(*hasher.finalize().as_bytes()) != entry.hash.0 {
-        let message = format!("the file {name:?} has another BLAKE3 hash, so nothing was added");
-        let hint = format!(
-            "\0/addImage {} adds the file; an entry without it needs another name",
-            as_argument(&name)
-        );
-        return Err(Failure::new(Code::Ambiguous, message, hint));
+    let hash_of_file = || {
+        let mut hasher = blake3::Hasher::new();
+        hasher.update_reader(std::fs::File::open(&path).ok()?).ok()?;
+        Some(BlobHash(*hasher.finalize().as_bytes()))
+    };
+    if parse_classic(words).is_some_and(|entry| hash_of_file() == Some(entry.hash.0)) {
+        return Ok(true);
     }
-    Ok(true)
+
+    let message = format!("{name:?} is a file, and {:?} is not its hash", shorten(&hash, 64));
+    let line = format!("\0/addImage {}", as_argument(&name));
+    let hint = format!("{line} adds the file; an entry without it needs another name");
+    Err(Failure::new(Code::Ambiguous, message, hint).caused_by(Cause::Correction { line }))
 }
 
 /// If this computer has the file of such an entry, the members get it from here.
