@@ -177,6 +177,14 @@ fn what_the_shell_offers_for_another_album_works_there() {
         "tags -a ALBUM",
         "people -a ALBUM",
         "restore -a ALBUM nowhere.jpg",
+        "info -a ALBUM gone.bmp",
+        "rm -a ALBUM sunset",
+        "tag -a ALBUM Summer in Rome a.bmp",
+        "name-person -a ALBUM sunset.jpg Anna",
+        "set-date -a ALBUM sunset.jpg 2024-07-01",
+        "filter -a ALBUM sunset.jpg sepai",
+        "filter -a ALBUM sunset.jpg sepia out.png",
+        "add -a ALBUM new.bmp abc 100",
     ];
     let world = world_with_images();
     let _peer = world.up("alice", &["--register"]);

@@ -3,7 +3,7 @@
 use std::collections::BTreeMap;
 use std::ffi::OsString;
 use std::io::Write as _;
-use std::path::Path;
+use std::path::{Path, PathBuf};
 use std::process::{Command, Stdio};
 use std::time::{Duration, Instant};
 
@@ -148,11 +148,7 @@ impl Home<'_> {
     /// Runs a command to its end, with `input` on its stdin. A command with input is always a process.
     pub fn run(&self, args: &[&str], input: &str) -> Run {
         let began = Instant::now();
-        let run = if self.needs_processes() || !input.is_empty() {
-            self.run_process(args, input)
-        } else {
-            self.start_thread(args).wait()
-        };
+        let run = self.run_unchecked(args, input);
 
         // The test harness shows this only if the test fails.
         let (name, took) = (&self.name, began.elapsed());
@@ -167,10 +163,34 @@ impl Home<'_> {
         };
         assert!(!has_mark(&run.out) && !has_mark(&run.err), "{run:?}");
 
-        // And that each command which a hint offers is understood.
+        self.check_hints(&run);
+        run
+    }
+
+    /// Each command that a hint offers has to be understood. After "not found", those that only read also have to work.
+    fn check_hints(&self, run: &Run) {
+        const NOT_FOUND: i32 = 4;
+
         let faults = offers::faults_of_hints(&run.err);
         assert!(faults.is_empty(), "a hint offers what the parser refuses: {faults:?} in {run:?}");
-        run
+
+        // Without a running peer the command would start one, which takes long, and syncs behind the test's back.
+        if run.code != NOT_FOUND || !self.ready_file().exists() {
+            return;
+        }
+        for offer in offers::reading_offers(&run.err) {
+            let words: Vec<&str> = offer.iter().map(String::as_str).collect();
+            let followed = self.run_unchecked(&words, "");
+            assert_eq!(followed.code, 0, "a hint offers {offer:?}, which fails: {followed:?} after {run:?}");
+        }
+    }
+
+    fn run_unchecked(&self, args: &[&str], input: &str) -> Run {
+        if self.needs_processes() || !input.is_empty() {
+            self.run_process(args, input)
+        } else {
+            self.start_thread(args).wait()
+        }
     }
 
     fn run_process(&self, args: &[&str], input: &str) -> Run {
@@ -215,6 +235,11 @@ impl Home<'_> {
 
 /// Peers that keep running.
 impl Home<'_> {
+    /// It is there while `up` runs.
+    fn ready_file(&self) -> PathBuf {
+        self.world.path(&format!("{}.ready", self.name))
+    }
+
     /// Starts `up` and waits until it is ready.
     pub fn up(&self, args: &[&str]) -> Up {
         self.up_with(args, &[])
@@ -223,7 +248,7 @@ impl Home<'_> {
     /// Like [`Home::up`], with more variables. A peer with such variables is always a process, so that its children get them too.
     pub fn up_with(&self, args: &[&str], variables: &[(&str, &str)]) -> Up {
         // The ready file of an earlier process that was killed may still be there.
-        let file = self.world.path(&format!("{}.ready", self.name));
+        let file = self.ready_file();
         let _ = std::fs::remove_file(&file);
 
         let args = [&["up", "--ready-file", file.to_str().unwrap()], args].concat();
