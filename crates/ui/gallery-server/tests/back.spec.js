@@ -24,16 +24,16 @@ test("Back closes a question, the editor, the details and the viewer in turn", a
   await expect(page).not.toHaveURL(first);
   const second = page.url();
 
-  const [editor, question] = [page.locator("dialog.editor"), page.getByRole("dialog", { name: "Leave without your changes?" })];
+  const [editor, question] = [page.locator("dialog.editor"), page.getByRole("dialog", { name: "Discard your changes?" })];
   await viewer.press("f");
   await editor.getByRole("button", { name: "Vivid" }).click();
   await page.goBack();
   await expect(question).toBeVisible();
   await page.goBack();
   // A dialog is hidden at once, but gives its answer only with the next frame, when it also leaves the page.
-  await expect(page.getByText("Leave without your changes?")).toHaveCount(0);
+  await expect(page.getByText("Discard your changes?")).toHaveCount(0);
   await page.goBack();
-  await question.getByRole("button", { name: "Leave" }).click();
+  await question.getByRole("button", { name: "Discard" }).click();
   await expect(editor).toHaveCount(0);
   await hasDepth(page, 1);
 

@@ -18,7 +18,7 @@ const CHOSEN_SIDE = 160;
  * @returns {Promise<string | null>}
  */
 export function chooseRecipe({ api, image, title = t("Choose filters"), yes = t("Apply") }) {
-  return openWorkbench(api, image, { title, yes, mayCrop: false, finish: (draft) => forAnySize(draft.steps, draft.side).join("+") });
+  return openWorkbench(api, image, { title, yes, mayCrop: false, addsSteps: true, finish: (draft) => forAnySize(draft.steps, draft.side).join("+") });
 }
 
 /**
@@ -57,12 +57,12 @@ export function chooseRecipes({ api, image, title, yes, countMax }) {
     draft.follow(() => {
       const isFull = chosen.size + 1 >= countMax;
       another.setAttribute("aria-disabled", String(!draft.recipe || isFull));
-      fill(note, isFull && t("The vote cannot take a further one."));
+      fill(note, isFull && t("The vote is full."));
     });
     return h("div", { class: "editor-chosen" }, list, another, note);
   };
 
   /** @param {import("./draft.js").Draft} draft */
   const finish = ({ recipe }) => [...new Set([...chosen, recipe])].filter(Boolean);
-  return openWorkbench(api, image, { title, yes, mayCrop: true, finish, hasMore: () => chosen.size > 0, extra });
+  return openWorkbench(api, image, { title, yes, mayCrop: true, addsSteps: true, finish, hasMore: () => chosen.size > 0, extra });
 }

@@ -4,14 +4,18 @@ import { button, h } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { cornerArea } from "./corners.js";
 import { cropHandles, withRatio } from "./crop_frame.js";
-import { innerSize, mirrored, resultSize, turned, writeGeometry } from "./geometry.js";
+import { clamp, innerSize, mirrored, resultSize, turned, writeGeometry } from "./geometry.js";
 import { toolPicture } from "./pictures.js";
 import { slider } from "./slider.js";
 
 const [FREE, ORIGINAL, SQUARE] = [t("Free|proportions"), t("Original"), t("Square")];
 const RATIOS = [FREE, ORIGINAL, SQUARE, "4:3", "3:2", "16:9", "3:4", "2:3", "9:16"];
-/** Degrees by which a photo can be straightened: -30 to 30, in tenths. */
-const TILTS = Array.from({ length: 601 }, (_, index) => (index - 300) / 10);
+/** Degrees by which a photo can be straightened. */
+const TILT_MAX = 30;
+/** Most horizons are off by little, so the slider stops at each tenth up to 5°, each half up to 10°, and then at whole degrees. */
+const TILTS = Array.from({ length: 20 * TILT_MAX + 1 }, (_, index) => (index - 10 * TILT_MAX) / 10).filter(
+  (tilt) => Math.abs(tilt) <= 5 || Number.isInteger(Math.abs(tilt) <= 10 ? 2 * tilt : tilt),
+);
 
 /**
  * @param {import("./workbench.js").Session} session
@@ -59,6 +63,11 @@ export function cropTool(session) {
 
   const ratioButtons = RATIOS.map((name) => h("button", { type: "button", class: "chip", on: { click: () => chooseRatio(name) } }, name));
   const tiltSlider = slider({ label: t("Straighten"), stops: TILTS, unit: "°", onInput: (tilt) => set({ ...geometry, tilt }, "tilt") });
+  /** @type {(label: string, icon: string, degrees: number) => HTMLElement} */
+  const nudge = (label, icon, degrees) => {
+    const onClick = () => set({ ...geometry, tilt: clamp(Number((geometry.tilt + degrees).toFixed(1)), -TILT_MAX, TILT_MAX) }, "tilt");
+    return button({ label, icon, iconOnly: true, onClick });
+  };
   const size = h("span", { role: "status" });
   const hint = h("span", { id: "crop-keys" });
 
@@ -85,7 +94,7 @@ export function cropTool(session) {
       cornersButton,
     ),
     h("div", { class: "crop-ratios", role: "group", "aria-label": t("Proportions") }, ratioButtons),
-    tiltSlider.element,
+    h("div", { class: "crop-tilt" }, nudge(t("A little to the left"), "minus", -0.1), tiltSlider.element, nudge(t("A little to the right"), "plus", 0.1)),
     h("p", { class: "muted" }, size, hint),
     h("p", { class: "muted" }, t("Members of the album can still see the original.")),
   );

@@ -94,7 +94,7 @@ async function saveAsNew({ api }, { photo, recipe }, closed) {
 function runFilter(api, photo, request, closed) {
   const stop = new AbortController();
   closed.addEventListener("abort", () => stop.abort());
-  const bar = progress(t("Saving the version"), () => {
+  const bar = progress(t("Saving"), () => {
     stop.abort();
     toast(t("Saving was stopped"));
   });

@@ -9,6 +9,7 @@ import { place, turned } from "../people/face.js";
 import { listenToMoves } from "./crop_frame.js";
 import { BOXES_MAX } from "./draft.js";
 import { clamp, fileSize, pointOfFile } from "./geometry.js";
+import { magnifier } from "./magnifier.js";
 import { toolPicture } from "./pictures.js";
 import { boxAround, cornersOfBox, numbersOf } from "./placing.js";
 
@@ -48,9 +49,22 @@ export function hideTool(session) {
   const boxList = h("div");
   const bounds = h("div", { class: "crop-bounds" }, surface, boxList);
   bounds.style.setProperty("--ratio", String(photo.width / photo.height));
+  const area = h("div", { class: "crop-area hide-area", tabindex: 0 }, bounds);
 
-  let stroke = { earlierBoxes: draft.boxes, gesture: "" };
-  surface.addEventListener("pointerdown", (down) => (stroke = { earlierBoxes: draft.boxes, gesture: `draw-${down.timeStamp}` }));
+  let stroke = { earlierBoxes: draft.boxes, gesture: "", pointerId: 0 };
+  /** @param {PointerEvent} down */
+  const onPointerDown = (down) => {
+    if (down.isPrimary) {
+      stroke = { earlierBoxes: draft.boxes, gesture: `draw-${down.timeStamp}`, pointerId: down.pointerId };
+      return;
+    }
+    // A second finger means zooming, so what the first has drawn or moved was not meant.
+    down.stopPropagation();
+    const held = [...area.querySelectorAll("*")].find((element) => element.hasPointerCapture(stroke.pointerId));
+    held?.releasePointerCapture(stroke.pointerId);
+    if (held) setBoxes(draft, stroke.earlierBoxes, stroke.gesture);
+  };
+  area.addEventListener("pointerdown", onPointerDown, { capture: true });
   listenToDrags(surface, (box) => setBoxes(draft, [...stroke.earlierBoxes, stepFor(photo, box)], stroke.gesture));
 
   const addInTheMiddle = () => {
@@ -73,10 +87,11 @@ export function hideTool(session) {
     "div",
     { class: "crop-controls" },
     h("p", null, t("Draw a box over what should not be seen, or choose a marked face.")),
+    magnifier(area, bounds),
     buttons,
     h("p", { class: "muted" }, t("Members of the album can still see the original.")),
   );
-  return { area: h("div", { class: "crop-area" }, bounds), controls };
+  return { area, controls };
 }
 
 /**

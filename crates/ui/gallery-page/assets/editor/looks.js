@@ -8,7 +8,7 @@ import { SLIDERS } from "./adjust.js";
 import { choosePhoto } from "./choose_photo.js";
 import { STEPS_MAX } from "./draft.js";
 import { mirrored, turned } from "./geometry.js";
-import { BEHIND, filterOf, stepName } from "./names.js";
+import { BEHIND, filterOf, NO_LOOK, stepName } from "./names.js";
 import { kindOf, withFurtherStep, withStep } from "./order.js";
 import { TILE_SIDE } from "./pictures.js";
 import { recentLooks } from "./presets.js";
@@ -66,10 +66,29 @@ function looksOf(filter) {
 export function lookList(session, group) {
   const filters = session.catalog.filters.filter(({ name }) => groupOf(name) === group && !WITHOUT_PICTURE.includes(name));
   const buttons = filters.flatMap(looksOf).map((look) => lookButton(session, look));
-  const list = h("div", { class: "editor-looks" }, buttons);
+  const list = h("div", { class: "editor-looks" }, [FILTERS, STYLES].includes(group) && noneButton(session, group), buttons);
 
   if (group === FILTERS) recentLooks(session).then((recent) => list.append(...recent));
   return list;
+}
+
+/**
+ * Takes the look or the style off, and all else of this group.
+ * @param {Session} session
+ * @param {string} group
+ */
+function noneButton({ draft, thumbnails, addsSteps }, group) {
+  const picture = h("img", { alt: "", draggable: "false" });
+  thumbnails.add(picture, `resize:${TILE_SIDE}+${NO_LOOK}`, TILE_SIDE);
+
+  const withoutLook = () => {
+    const others = draft.steps.filter((step) => kindOf(step) !== "look" && groupOf(step) !== group);
+    return addsSteps ? withStep(others, NO_LOOK) : others;
+  };
+  const props = { type: "button", class: "editor-look", on: { click: () => draft.set(withoutLook()) } };
+  const element = h("button", props, h("span", { class: "editor-sample" }, picture), t("None|filter"));
+  draft.follow(() => element.setAttribute("aria-pressed", String(withoutLook().join("+") === draft.recipe)));
+  return element;
 }
 
 /**

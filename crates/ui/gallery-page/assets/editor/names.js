@@ -8,6 +8,9 @@ import { withoutUprightTurns } from "./upright.js";
 /** The filter that applies another one only to what is behind people, as it begins a step. */
 export const BEHIND = "backdrop:";
 
+/** A look at 0 % takes any look or style off the edit to which it is added. */
+export const NO_LOOK = "look:classic,0";
+
 /** @type {(step: string) => string} */
 export const filterOf = (step) => step.split(":")[0].toLowerCase();
 /** @type {(step: string) => string} */
@@ -32,6 +35,7 @@ function algorithmName(recipe) {
 export function stepName(step) {
   if (step.startsWith(BEHIND)) return t("{look} behind", { look: stepName(withoutBehind(step)) });
   if (isAlgorithm(step)) return algorithmName(step);
+  if (step === NO_LOOK) return t("No filter");
 
   const background = backgroundOf(step);
   if (background) return t("Background: {name}", { name: background.name });

@@ -16,7 +16,7 @@ export const QUICK_SIDE = 900;
 /** Long side of the small pictures of looks, in pixels. */
 export const TILE_SIDE = 240;
 /** Long side of the picture on which a tool draws, in pixels; and the milliseconds for which its steps must rest. */
-const [TOOL_SIDE, TOOL_REST_MS] = [1600, 150];
+const [TOOL_SIDE, TOOL_REST_MS] = [2048, 150];
 /** Small pictures that are asked for at once. Browsers have six connections to a server, and it makes two pictures at a time. */
 const REQUESTS_MAX = 2;
 

@@ -5,9 +5,11 @@ import { t } from "../core/language.js";
 import { stopsOf, withValues } from "./catalog.js";
 import { TYPING } from "./draft.js";
 import { fileSize } from "./geometry.js";
-import { BEHIND, filterOf, stepName, stepsOf, withoutBehind } from "./names.js";
+import { BEHIND, filterOf, NO_LOOK, stepName, stepsOf, withoutBehind } from "./names.js";
 import { withFurtherStep } from "./order.js";
 import { slider } from "./slider.js";
+import { isStyle } from "./style_size.js";
+import { words } from "./words.js";
 
 /** @import { Session } from "./workbench.js" */
 
@@ -53,12 +55,28 @@ export function stepList({ draft }, { onBoxes, onGeometry, onStep }) {
     if (geometry.length) chips.unshift(chip(geometry.map(stepName).join(", "), false, onGeometry, () => draft.replaceGeometry([])));
     if (boxes.length) chips.unshift(chip(`${stepName("hide")} (${boxes.length})`, false, onBoxes, () => draft.set(steps.slice(boxes.length))));
     const focused = [...list.querySelectorAll("button")].findIndex((element) => element === document.activeElement);
-    list.replaceChildren(...(chips.length ? chips : [h("span", { class: "muted" }, t("Choose a picture to try it."))]));
+    list.replaceChildren(...(chips.length ? chips : [h("span", { class: "muted" }, t("Choose a filter to try it."))]));
     if (focused < 0) return;
     const buttons = [...list.querySelectorAll("button")];
     (buttons[focused] ?? buttons.at(-1) ?? list.closest("dialog")?.querySelector("[aria-selected=true]"))?.focus();
   });
   return list;
+}
+
+/**
+ * Says that the result will have fewer pixels than the photo.
+ * @param {Session} session
+ */
+export function sizeNote({ draft, addsSteps }) {
+  const element = h("p", { class: "editor-size" });
+  draft.follow(() => {
+    // A style also reduces the other photos that get these steps, and they may be larger than the one in sight.
+    const mayShrinkOthers = addsSteps && draft.steps.some(isStyle) && draft.side <= words.style_side;
+    const side = mayShrinkOthers ? words.style_side : draft.lastSide;
+    element.hidden = !mayShrinkOthers && side >= draft.side;
+    element.textContent = t("This reduces the size to at most {side} pixels on the long side.", { side });
+  });
+  return element;
 }
 
 /** @param {Session} session */
@@ -67,7 +85,7 @@ export function stepSliders({ catalog, draft }) {
   /** What the sliders were made for. They stay while it does, because one may be held. */
   let madeFor = "";
   let showValues = () => {};
-  const step = () => (draft.selected < draft.geometrySteps.length ? "" : draft.steps[draft.selected]);
+  const step = () => (draft.selected < draft.geometrySteps.length || draft.steps[draft.selected] === NO_LOOK ? "" : draft.steps[draft.selected]);
   const parameters = () => {
     const side = /^resize:(\d+)$/.exec(step())?.[1];
     if (!side) return catalog.parametersOf(step());
@@ -81,7 +99,9 @@ export function stepSliders({ catalog, draft }) {
         const values = parameters().map((other, place) => (place === index ? value : other.value));
         draft.replace(draft.selected, withValues(step(), values), `${madeFor} ${index}`);
       };
-      return slider({ label: parameter.label, stops: stopsOf(parameter), onInput });
+      // A look at 0 is None, which has no slider.
+      const stops = stopsOf(parameter).filter((stop) => stop > 0 || filterOf(step()) !== "look");
+      return slider({ label: parameter.label, stops, onInput });
     });
     const behind = h("input", { type: "checkbox" });
     behind.addEventListener("change", () => {
@@ -98,9 +118,9 @@ export function stepSliders({ catalog, draft }) {
     });
     const filter = catalog.filterFor(step());
     element.replaceChildren(...sliders.map((each) => each.element));
-    if (filter?.name === "balance") element.append(h("p", null, t("Not right yet? Choose a spot in the photo that should be grey or white.")));
+    if (filter?.name === "balance") element.append(h("p", null, t("Choose a spot that should be grey or white.")));
     else if (filter && !NEVER_BEHIND.includes(filter.name)) element.append(h("label", { class: "editor-check" }, behind, t("Only behind people")));
-    if (draft.selected < 0 && draft.steps.length) element.append(h("p", { class: "muted" }, t("The picture that you choose next is added on top.")));
+    if (draft.selected < 0 && draft.steps.length) element.append(h("p", { class: "muted" }, t("The next filter is added on top.")));
     showValues = () => {
       parameters().forEach(({ value }, index) => sliders[index].show(value));
       behind.checked = step().startsWith(BEHIND);

@@ -6,6 +6,7 @@ import { button, fill, h, isTyping, useStyle } from "../core/dom.js";
 import { errorText, showError, toast } from "../core/feedback.js";
 import { t } from "../core/language.js";
 import { closedByBack } from "../core/router.js";
+import { toastSlot } from "../core/tray.js";
 import { useCompareStyle } from "../viewer/compare.js";
 import { adjustPanel } from "./adjust.js";
 import { Catalog } from "./catalog.js";
@@ -17,13 +18,13 @@ import { stepsOf } from "./names.js";
 import { loadPhoto } from "./photo.js";
 import { Thumbnails } from "./pictures.js";
 import { Preview } from "./preview.js";
-import { recipeField, stepList, stepSliders } from "./steps.js";
+import { recipeField, sizeNote, stepList, stepSliders } from "./steps.js";
 
 /** @import { Api } from "../core/api.js" */
 
 /**
  * What the parts of an open editor share. `signal` aborts when it closes.
- * @typedef {{api: Api, catalog: Catalog, draft: Draft, thumbnails: Thumbnails, signal: AbortSignal}} Session
+ * @typedef {{api: Api, catalog: Catalog, draft: Draft, thumbnails: Thumbnails, addsSteps: boolean, signal: AbortSignal}} Session
  */
 
 /**
@@ -32,6 +33,7 @@ import { recipeField, stepList, stepSliders } from "./steps.js";
  * @property {string} title
  * @property {string} yes The label of the button that ends the work.
  * @property {boolean} mayCrop
+ * @property {boolean} [addsSteps] Whether the recipe will be added to the edits that photos have. Otherwise it is the whole edit.
  * @property {string} [start] The recipe to begin with.
  * @property {(draft: Draft, signal: AbortSignal) => Promise<Result | null> | Result} finish If it gives null or fails, the editor
  *   stays open.
@@ -68,7 +70,8 @@ export async function openWorkbench(api, image, purpose) {
     }
     const { signal } = end;
     const draft = new Draft({ ...photo, own_boxes: Boolean(purpose.start) }, stepsOf(purpose.start ?? ""));
-    return await run({ api, catalog, draft, thumbnails: new Thumbnails(api, photo, signal), signal }, purpose);
+    const thumbnails = new Thumbnails(api, photo, signal);
+    return await run({ api, catalog, draft, thumbnails, addsSteps: Boolean(purpose.addsSteps), signal }, purpose);
   } catch (error) {
     showError(error);
     return null;
@@ -119,6 +122,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
   });
 
   const undoButton = button({ label: t("Undo the last change"), icon: "undo", iconOnly: true, kind: "plain", onClick: () => draft.undo() });
+  const resetButton = button({ label: t("Reset"), kind: "plain", onClick: () => draft.set([]) });
   const compareButton = button({ label: t("Before and after"), icon: "compare", iconOnly: true, kind: "plain", onClick: toggleComparing });
   const yesButton = button({ label: yes, kind: "primary", onClick: tryFinishing });
   const openMenu = () => menu(moreButton, [{ label: t("Save as a new photo"), icon: "plus", onClick: trySavingAsNew }]);
@@ -129,14 +133,14 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
     { class: "editor-bar" },
     button({ label: t("Close the editor"), icon: "close", iconOnly: true, kind: "plain", onClick: tryLeaving }),
     h("h2", null, title),
-    [undoButton, compareButton, saveAsNew && moreButton, yesButton],
+    [resetButton, undoButton, compareButton, saveAsNew && moreButton, yesButton],
   );
   const steps = stepList(session, {
     onBoxes: () => mayCrop && tabs.show(HIDE, true),
     onGeometry: () => mayCrop && tabs.show(CROP, true),
     onStep: () => sliders.hidden && tabs.show(GROUPS[0]),
   });
-  const below = h("div", { class: "editor-below" }, sliders, steps, !isPhone && recipe.element, problem);
+  const below = h("div", { class: "editor-below" }, sliders, sizeNote(session), steps, !isPhone && recipe.element, problem);
   const panel = h("div", { class: "editor-panel" }, tabs.list, tabs.panel, isPhone && recipe.element, below);
   const main = h("div", { class: "editor-main" }, canvas, extra?.(session, () => !!draft.recipe && !isRecipeWrong));
   const element = h("dialog", { class: "editor", "aria-label": title, on: { keydown } }, bar, main, panel);
@@ -146,6 +150,7 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
     moreButton.disabled = !draft.recipe || isRecipeWrong;
     // Not `disabled`, which would drop the focus at the last undo.
     undoButton.setAttribute("aria-disabled", String(!draft.canUndo));
+    resetButton.setAttribute("aria-disabled", String(!draft.recipe));
     compareButton.setAttribute("aria-pressed", String(isComparing && !preview.element.hidden));
     recipe.input.setAttribute("aria-invalid", String(isRecipeWrong));
   }
@@ -183,22 +188,21 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
    * @param {() => Promise<Outcome | null> | Outcome} work
    */
   async function whileLocked(work) {
-    isFinishing = main.inert = panel.inert = undoButton.inert = true;
+    isFinishing = main.inert = panel.inert = undoButton.inert = resetButton.inert = true;
     try {
       return await work();
     } catch (error) {
       showError(error);
       return null;
     } finally {
-      isFinishing = main.inert = panel.inert = undoButton.inert = false;
+      isFinishing = main.inert = panel.inert = undoButton.inert = resetButton.inert = false;
     }
   }
 
   async function tryLeaving() {
     if (isAsking) return;
     isAsking = true;
-    const text = t("What you have chosen here will be lost. The photo stays as it is.");
-    const mayLeave = !wouldLoseWork() || (await confirm({ title: t("Leave without your changes?"), text, yes: t("Leave|the editor"), danger: true }));
+    const mayLeave = !wouldLoseWork() || (await confirm({ title: t("Discard your changes?"), yes: t("Discard"), danger: true }));
     isAsking = false;
     if (mayLeave) element.close();
   }
@@ -232,6 +236,8 @@ function run(session, { title, yes, mayCrop, start = "", finish, saveAsNew, hasM
   });
   addEventListener("hashchange", () => setTimeout(tryLeaving), { signal });
   addEventListener("beforeunload", (event) => wouldLoseWork() && event.preventDefault(), { signal });
+  // The last message would cover the photo.
+  toastSlot.replaceChildren();
   document.body.append(element);
   element.showModal();
   tabs.show(GROUPS[0], true);

@@ -2,7 +2,7 @@
 import { execFileSync } from "node:child_process";
 import { join } from "node:path";
 
-import { checkAccessible, expect, newFolder, shot, swipe, test } from "../harness/index.js";
+import { checkAccessible, expect, fromAlbumMenu, newFolder, shot, swipe, test } from "../harness/index.js";
 import { viewerOf } from "../harness/viewer.js";
 
 const WITH_TOOLS = ["crop", "straighten", "unskew", "hide"];
@@ -131,7 +131,7 @@ test("several steps are tried by keys, compared, saved as a version and undone",
     for (const key of keys) await page.keyboard.press(key);
   };
   await expect(editor.getByRole("tab", { name: "Filters" })).toBeFocused();
-  await press("Tab", "Enter");
+  await press("Tab", "Tab", "Enter");
   await expect(recipe).toHaveValue("enhance");
   await press("Control+z", "Tab", "Tab", "Tab", "Enter");
   await expect(recipe).toHaveValue("look:vivid");
@@ -265,7 +265,7 @@ test("a photo that the album shows turned is cropped where the frame is", async 
   await tab("Crop");
   await button("Mirror").click();
   await button("Turn left").click();
-  await editor.getByRole("slider", { name: "Straighten" }).fill("400");
+  await editor.getByRole("slider", { name: "Straighten" }).fill("140");
   await expect(recipe).toHaveValue("flip:v+rotate:270+straighten:10");
   await expectCorners("blue black red green");
   await editor.getByRole("button", { name: /^Remove/ }).click();
@@ -436,21 +436,106 @@ test("a click finds the white balance, a recent look is offered, and the result 
   expect(images.filter((image) => !image.version_of)).toHaveLength(3);
 });
 
+test("None and Reset take edits off one photo or many, and small things can be straightened and hidden", async ({ page, open, alice, bob, newAlbum, isMobile }) => {
+  const album = await newAlbum({ photos: 3, members: { bob: "contributor" } });
+  const shownEdits = async () => (await album.run(alice, "get-images", "--sort", "name")).images.flatMap(({ version_of: source, stack }) => (source ? [] : (stack?.shows?.summary ?? "")));
+  await album.run(alice, "filter", "--all", "grayscale+vignette:30", "--show");
+  const { editor, recipe, button, tab, settled } = await edit({ page, open }, album, "photo-1.jpg");
+  await button("None").click();
+  await expect(recipe).toHaveValue("vignette:30");
+  await expect(button("None")).toHaveAttribute("aria-pressed", "true");
+  await button("Reset").click();
+  await expect(recipe).toHaveValue("");
+
+  await tab("More");
+  await editor.locator("[data-filter=resize]").click();
+  await tab("Filters");
+  await expect(editor.getByText(/reduces the size to at most [\d,]+ pixels/)).toBeVisible();
+  await settled();
+  await shot(page, "editor-none");
+  await button("Reset").click();
+  await expect(editor.getByText(/reduces the size/)).toBeHidden();
+
+  await tab("Crop");
+  const track = await editor.getByRole("slider", { name: "Straighten" }).boundingBox();
+  const middle = [track.x + track.width / 2, track.y + track.height / 2];
+  await drag(page, isMobile, [...middle, middle[0] + 30, middle[1]]);
+  await expect(recipe).toHaveValue(/^straighten:[12](\.\d)?$/);
+  await shot(page, "editor-straighten");
+  await button("Reset").click();
+  await button("A little to the left").click();
+  await expect(recipe).toHaveValue("straighten:-0.1");
+  await button("Reset").click();
+
+  await tab("Hide");
+  const whole = await editor.locator(".hide-surface").boundingBox();
+  const [x, y] = [whole.x + whole.width / 2, whole.y + whole.height / 2];
+  if (isMobile) {
+    const session = await page.context().newCDPSession(page);
+    const fingers = (type, reach) => session.send("Input.dispatchTouchEvent", { type, touchPoints: reach ? [{ x: x - reach, y, id: 0 }, { x: x + reach, y, id: 1 }] : [] });
+    for (const [type, reach] of [["touchStart", 30], ["touchMove", 60], ["touchMove", 120], ["touchEnd", 0]]) await fingers(type, reach);
+  } else {
+    await editor.getByRole("slider", { name: "Zoom" }).fill("30");
+  }
+  await expect(editor.getByRole("slider", { name: "Zoom" })).toHaveAttribute("aria-valuetext", "4×");
+  await expect(recipe, "two fingers draw no box").toHaveValue("");
+  await drag(page, isMobile, [x, y, x + whole.width / 5, y + whole.width / 5]);
+  await expect(recipe).toHaveValue(/^hide:[\d,]+$/);
+  const [left, , width] = (await recipe.inputValue()).slice("hide:".length).split(",").map(Number);
+  expect(left / width, "a twentieth of the photo, from its middle on").toBeCloseTo(10, -0.3);
+  await settled();
+  await checkAccessible(page);
+  await shot(page, "editor-zoom");
+  await button("Close the editor").click();
+  await page.getByRole("button", { name: "Discard" }).click();
+
+  await viewerOf(page).control("Close").click();
+  await album.run(bob, "filter", "photo-2.jpg", "vivid+vignette:0", "--show");
+  await album.sync();
+  /** A phone has these actions in a menu of their own. */
+  const changeAll = async (action) => {
+    await fromAlbumMenu(page, "Choose photos");
+    await page.getByRole("button", { name: "All", exact: true }).click();
+    await expect(page.getByRole("toolbar")).toContainText("3 chosen");
+    if (!isMobile && action === "Apply a filter") return page.getByRole("button", { name: action }).click();
+    await page.getByRole("button", { name: "More for the chosen photos" }).click();
+    const [folded, item] = ["Change…", action].map((name) => page.getByRole("menuitem", { name }));
+    await folded.or(item).first().waitFor();
+    if (await folded.count()) await folded.click();
+    return item.click();
+  };
+  await changeAll("Apply a filter");
+  await button("None").click();
+  await settled();
+  await shot(page, "editor-none-of-many");
+  await button("Edit 3 photos").click();
+  await expect(page.getByText("Edited 3 photos")).toBeVisible();
+  expect(await shownEdits()).toEqual(["adjusted", "", "adjusted"]);
+
+  await page.evaluate((hash) => (location.hash = hash), `#/album/${album.id}/activity`);
+  await expect(page.locator(".event").first().locator("img"), "one picture for each photo").toHaveCount(3);
+  await shot(page, "activity-edits");
+  await page.goBack();
+  await changeAll("Back to the original");
+  await expect(page.getByText("Reverted 2 photos to their originals")).toBeVisible();
+  expect(await shownEdits()).toEqual(["", "", ""]);
+});
+
 test("a turn alone makes no second image, and leaving with changes asks", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 1 });
   const { editor, recipe, button, tab } = await edit({ page, open }, album, "photo-1.jpg");
   await tab("Crop");
   await button("4:3").click();
-  await editor.getByRole("slider", { name: "Straighten" }).fill("280");
+  await editor.getByRole("slider", { name: "Straighten" }).fill("60");
   await shot(page, "editor-crop");
   for (const attempt of [1, 2]) {
     await page.keyboard.press("Escape");
-    await page.getByRole("dialog", { name: "Leave without your changes?" }).getByRole("button", { name: "Cancel" }).press("Escape");
+    await page.getByRole("dialog", { name: "Discard your changes?" }).getByRole("button", { name: "Cancel" }).press("Escape");
     await expect(page.locator("dialog.sheet")).toHaveCount(0);
     await expect(recipe, `after Escape ${attempt}`).toHaveValue(/^straighten:-2\+crop:/);
   }
   await button("Close the editor").click();
-  await page.getByRole("button", { name: "Leave" }).click();
+  await page.getByRole("button", { name: "Discard" }).click();
   await expect(editor).toHaveCount(0);
 
   await page.getByRole("button", { name: "Edit", exact: true }).click();
@@ -509,7 +594,7 @@ test("the preview of a large photo skips what it cannot follow, and saving can b
   const slowRecipe = Array(12).fill("style:starry").join("+");
   await recipe.fill(slowRecipe);
   await button("Save").click();
-  await expect(page.getByRole("progressbar", { name: "Saving the version" })).toBeVisible();
+  await expect(page.getByRole("progressbar", { name: "Saving" })).toBeVisible();
   await page.getByRole("button", { name: "Stop" }).click();
   await expect(page.getByText("Saving was stopped")).toBeVisible();
   await expect(recipe).toHaveValue(slowRecipe);
