@@ -112,7 +112,7 @@ export class TileElement {
 const dayFormats = {};
 
 /** `Sat, 13 Jul`. @param {string} taken @param {boolean} hasWeekday @param {boolean} hasYear */
-function shortDay(taken, hasWeekday, hasYear) {
+export function shortDay(taken, hasWeekday, hasYear) {
   const time = Date.parse(taken.slice(0, 10));
   if (Number.isNaN(time) || roughDate(taken)) return day(taken);
   if (isBuiltInLocale) return builtInDay(new Date(time), { hasWeekday, hasYear, length: "short" });

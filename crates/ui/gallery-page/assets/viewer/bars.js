@@ -5,6 +5,7 @@ import { shownName } from "../core/edit_names.js";
 import { t, tn } from "../core/language.js";
 import { day, timeOfDay } from "../core/text.js";
 import { FAVOURITE } from "../timeline/actions.js";
+import { shortDay } from "../timeline/tile.js";
 import { isMember } from "./image.js";
 import { relabel } from "./player.js";
 import { canShare } from "./share.js";
@@ -43,6 +44,7 @@ const UPRIGHT_TOUCH = "(hover: none) and (orientation: portrait)";
  * @property {import("./image.js").Details | null} details
  * @property {boolean} hasPrevious
  * @property {boolean} hasNext
+ * @property {boolean} hasConflict
  * @property {boolean} mayEdit
  * @property {boolean} showsDetails
  * @property {boolean} compares
@@ -59,6 +61,9 @@ function control(label, iconName, onClick, className) {
 
 /** @type {(onClick: () => unknown, ...children: import("../core/dom.js").Child[]) => HTMLButtonElement} */
 const pill = (onClick, ...children) => h("button", { type: "button", class: "viewer-pill", on: { click: onClick } }, children);
+
+/** A phone has no room for the whole date, and would cut its year off. @param {string} taken */
+const dayInTitle = (taken) => (matchMedia("(max-width: 699.98px)").matches ? shortDay(taken, false, true) : day(taken));
 
 /** @param {BarActions} actions */
 export function makeBars(actions) {
@@ -77,6 +82,8 @@ export function makeBars(actions) {
   const original = pill(actions.toggleOriginal, icon("compare"), t("See the original"));
   const choose = pill(actions.showInAlbum, icon("check"), t("Show this one in the album"));
   const [stack, comments] = [pill(actions.toggleDetails), pill(actions.showComments)];
+  const conflict = pill(actions.toggleDetails, icon("warning"), t("Conflicting edits"));
+  conflict.classList.add("viewer-conflict");
   const mark = h("span", { class: "viewer-pill" });
   const caption = h("p", { class: "viewer-caption", dir: "auto" });
   const stars = starButtons(actions.rate, actions.setHeart);
@@ -87,7 +94,7 @@ export function makeBars(actions) {
   fullScreen.hidden = !document.fullscreenEnabled;
 
   const heading = h("div", { class: "viewer-title", "aria-live": "polite" }, title, subtitle);
-  const versions = h("div", { class: "viewer-marks viewer-versions" }, mark, choose, compare, original);
+  const versions = h("div", { class: "viewer-marks viewer-versions" }, conflict, mark, choose, compare, original);
   const element = h(
     "div",
     { class: "viewer-bars" },
@@ -98,10 +105,10 @@ export function makeBars(actions) {
   );
 
   /** @param {BarState} state */
-  function draw({ me, tile, details, hasPrevious, hasNext, mayEdit, showsDetails, compares, peeks, runsSlideshow }) {
+  function draw({ me, tile, details, hasPrevious, hasNext, hasConflict, mayEdit, showsDetails, compares, peeks, runsSlideshow }) {
     const image = details?.image;
     const name = shownName(image?.name ?? tile?.name ?? "");
-    const heads = tile?.taken ? [day(tile.taken), [timeOfDay(tile.taken), name].filter(Boolean).join(" · ")] : [name, ""];
+    const heads = tile?.taken ? [dayInTitle(tile.taken), [timeOfDay(tile.taken), name].filter(Boolean).join(" · ")] : [name, ""];
     // Screen readers say each change of the heading.
     [title, subtitle].forEach((line, index) => line.textContent === heads[index] || fill(line, heads[index]));
     fill(caption, image ? image.caption : tile?.caption);
@@ -117,6 +124,7 @@ export function makeBars(actions) {
     original.hidden = Boolean(me.guest) || !(tile?.shows || (peeks && image?.stack?.shows));
     original.ariaPressed = String(peeks);
     choose.hidden = !(mayEdit && tile && details && canBeShown(tile, details));
+    conflict.hidden = !hasConflict || showsDetails;
     mark.hidden = image?.verified !== false || showsDetails;
     fill(mark, image?.recipe && verifiedMark(image));
     const beneath = (tile?.beneath ?? 0) - (tile?.live ? 1 : 0);

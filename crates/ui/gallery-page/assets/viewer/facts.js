@@ -122,7 +122,7 @@ export function factSection(subject, signal, onOverruled) {
     const file = joined(pixels, image.size && bytes(image.size), image.media?.split("/")[1]?.toUpperCase());
     const exposure = camera && exposureText(camera.exposure);
     const renameButton = button({ label: t("Rename"), icon: "pencil", kind: "plain", iconOnly: true, onClick: () => rename(subject) });
-    const turned = image.turn && t("Shown turned by {degrees}°; the file is as it was added", { degrees: image.turn });
+    const turned = image.turn && t("Turned by {degrees}°", { degrees: image.turn });
     const restored = image.restored_by && t("Restored by {who}", { who: nameOf(image.restored_by) });
     return [
       fact("calendar", day(image.taken), [joined(timeOfDay(image.taken), dateSource)]),

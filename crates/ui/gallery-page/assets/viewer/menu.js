@@ -8,7 +8,6 @@ import { listAddress } from "../search/wanted.js";
 import { actionsFor } from "../timeline/actions.js";
 import { rename } from "./facts.js";
 import { isMember } from "./image.js";
-import { showInAlbum } from "./stack.js";
 
 /** @typedef {{id: string, label: string, icon: string, onClick: () => unknown}} Action */
 
@@ -47,7 +46,6 @@ export function imageActions(subject, tile, details) {
   const mayStage = tile.kind !== "other" && isMember(me, tile.kind === "film" ? "contributor" : "viewer");
   const showSimilar = () => go(listAddress(tile.album_ids ? "#/all" : `#/album/${api.id}`, { similar: tile.hash }));
   const own = [
-    tile.shows && mayEdit(me, tile) && { id: "original", label: t("Back to the original"), icon: "undo", onClick: () => showInAlbum(subject) },
     tile.kind !== "other" && { id: "similar", label: t("Similar photos"), icon: "search", onClick: showSimilar },
     mayStage && { id: "stage", label: t("Edit together"), icon: "stage", onClick: stage },
     isMember(me, "contributor") && { id: "rename", label: t("Rename"), icon: "pencil", onClick: () => rename(subject) },

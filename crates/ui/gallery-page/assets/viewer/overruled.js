@@ -26,7 +26,7 @@ function overruledText({ user, by, cause, field, key, value }) {
     case "turn":
       return t("Meanwhile {who} turned it differently", { who });
     case "top":
-      return t("Meanwhile {who} chose another version", { who });
+      return t("{who} edited this photo differently at the same time.", { who });
     case "position":
       return t("Meanwhile {who} moved it elsewhere", { who });
     case "tag":
@@ -73,6 +73,17 @@ function settleWith(subject, { field, key, hash, settle }, { value, image }) {
 }
 
 /**
+ * Whether members have chosen different pictures for a photo, and nobody has settled that.
+ * @type {(album: import("../all/albums.js").Shown, details: import("./image.js").Details) => Promise<boolean>}
+ */
+export async function hasRivalEdits({ api, me }, { image, versions }) {
+  if (me.guest || !versions?.length) return false;
+
+  const { overruled = [] } = await api.run("info", {}, [image]);
+  return overruled.some(({ field, cause }) => field === "top" && cause === "lost");
+}
+
+/**
  * Its list comes with the answer of `info`, which the facts load.
  * @param {import("./talk.js").Subject} subject
  * @returns {import("./talk.js").Section & {showWork(list: OverruledWork[]): void}}
@@ -81,9 +92,22 @@ export function overruledSection(subject) {
   const element = h("ul", { class: "viewer-overruled", hidden: true });
   const redraw = redrawer(element);
 
+  /** @type {(work: OverruledWork, rival: RivalValue, user: string | null) => HTMLElement} */
+  function rivalPicture(work, rival, user) {
+    // A small picture that lacks a box would be replaced by its rival. This one is drawn with the box.
+    const src = subject.api.picture("large", { hash: rival.value ?? work.hash ?? "" }, { with_boxes: true });
+    const use = button({ label: t("Use this"), onClick: () => settleWith(subject, work, rival) });
+    return h("figure", null, h("img", { src, alt: "" }), use, h("figcaption", { class: "muted", dir: "auto" }, user && nameOf(user)));
+  }
+
   /** @param {OverruledWork} work */
   function row(work) {
     const { settle, cause } = work;
+    if (settle && work.field === "top") {
+      const rivals = h("div", { class: "viewer-rivals" }, rivalPicture(work, settle.keep, work.by), rivalPicture(work, settle.use_this, work.user));
+      return h("li", null, h("p", null, t("Two edits were made at the same time. Choose one.")), rivals);
+    }
+
     const buttons = settle && [
       button({ label: t("Use this"), onClick: () => settleWith(subject, work, settle.use_this) }),
       button({ label: t("Keep"), kind: "plain", onClick: () => settleWith(subject, work, settle.keep) }),

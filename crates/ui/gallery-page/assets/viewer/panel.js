@@ -82,8 +82,8 @@ export class Panel {
       this.#commentField = comments.field;
       const overruled = overruledSection(subject);
       const facts = factSection(subject, signal, overruled.showWork);
-      // The comments come before all that is loaded later, which would push them off a phone's screen.
-      this.#sections = [caption, comments, overruled, peopleSection(subject), tagSection(subject), facts, albumSection(subject), stackSection(subject, this.#onOpen), ratingSection()];
+      // But for a conflict, the comments come before all that is loaded later, which would push them off a phone's screen.
+      this.#sections = [overruled, caption, comments, peopleSection(subject), tagSection(subject), facts, albumSection(subject), stackSection(subject, this.#onOpen), ratingSection()];
     }
     fill(this.#body, this.#sections.map((section) => section.element));
     this.#body.scrollTop = 0;

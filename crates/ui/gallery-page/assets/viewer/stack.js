@@ -25,7 +25,7 @@ const isVerifiable = (version) => !isAlgorithm(version.recipe ?? "") && !version
 export function verifiedMark(version) {
   if (!isVerifiable(version)) return h("span", { class: "viewer-mark muted" }, t("Cannot be checked"));
   if (version.verified) return h("span", { class: "viewer-mark good" }, icon("check"), t("Checked"));
-  if (version.verified === false) return h("span", { class: "viewer-mark problem" }, icon("warning"), t("Not what its edits give"));
+  if (version.verified === false) return h("span", { class: "viewer-mark problem" }, icon("warning"), t("Does not match its edits"));
   return h("span", { class: "viewer-mark muted" }, t("Not checked yet"));
 }
 

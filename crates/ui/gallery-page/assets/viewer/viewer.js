@@ -14,6 +14,7 @@ import { followGestures } from "./gestures.js";
 import { isMember, pictureKey, shownTileOf, tileOf } from "./image.js";
 import { followKeys } from "./keys.js";
 import { imageActions, mayEdit, shortMenu } from "./menu.js";
+import { hasRivalEdits } from "./overruled.js";
 import { Panel } from "./panel.js";
 import { togglePlay } from "./player.js";
 import { share } from "./share.js";
@@ -69,6 +70,7 @@ class Viewer {
   /** @type {Details | null} */
   #details = null;
   #detailLoads = 0;
+  #hasConflict = false;
   /** The image that the user has asked to remove or move. When it goes, the next one takes its place. */
   #leaving = "";
   /** Who removed the image in sight, if the news told. */
@@ -312,6 +314,7 @@ class Viewer {
   /** @param {Tile | null} tile */
   #present(tile) {
     this.#details = null;
+    this.#hasConflict = false;
     if (tile) this.#leaving = this.#remover = "";
     fill(this.#words);
     this.#showPicture(tile);
@@ -358,6 +361,11 @@ class Viewer {
     this.#panel.show(this.#details);
     this.#drawComparison();
     this.#drawBars();
+
+    const hasConflict = await hasRivalEdits(this.#options, details).catch(() => false);
+    if (load !== this.#detailLoads || hash !== this.#tile?.hash) return;
+    this.#hasConflict = hasConflict;
+    this.#drawBars();
   }
 
   /**
@@ -379,6 +387,7 @@ class Viewer {
       details: this.#details,
       hasPrevious: this.#has(-1),
       hasNext: this.#has(1),
+      hasConflict: this.#hasConflict,
       mayEdit: tile !== null && mayEdit(me, tile),
       showsDetails: this.#panel.isOpen,
       peeks: this.#peeked === this.#hash,

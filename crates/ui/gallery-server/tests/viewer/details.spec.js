@@ -188,7 +188,7 @@ test("the heart is five stars, Share gets the picture, and the menu is short", a
   await page.locator(".toast").getByRole("button", { name: "Share" }).click();
   await expect.poll(() => page.evaluate(() => window.shared[1])).toEqual(["photo-1.jpg", "image/jpeg", true, true]);
   await control("More").press("Enter");
-  await expect(page.getByRole("menuitem").last()).toHaveText("Move to the trash");
+  await expect(page.getByRole("menuitem").last()).toHaveText("Remove from the album");
   expect(await page.getByRole("menuitem").count()).toBeLessThanOrEqual(6);
   await shot(page, "viewer-share");
 });

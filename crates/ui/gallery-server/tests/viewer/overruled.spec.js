@@ -51,3 +51,36 @@ test("overruled changes are told, marked, and settled at the photo", async ({ pa
   await page.evaluate((hash) => (location.hash = hash), `#/album/${album.id}/activity`);
   await expect(page.getByText("Lost a conflict")).toHaveCount(1);
 });
+
+test("edits that conflict are marked in the open viewer, and chosen by their pictures", async ({ page, open, alice, bob, newAlbum }) => {
+  const album = await newAlbum({ photos: [{ name: "a.jpg" }], members: { bob: "curator" } });
+  const { "a.jpg": original } = await album.hashes();
+  const { details, control, frame, shows } = viewerOf(page);
+  await open(alice, photoAt(album, original));
+  await shows(original);
+
+  await album.run(bob, "offline");
+  const edits = {};
+  try {
+    edits.alice = (await album.run(alice, "filter", "a.jpg", "straighten:6", "--show")).image.hash;
+    edits.bob = (await album.run(bob, "filter", "a.jpg", "crop:0,0,300,300", "--show")).image.hash;
+  } finally {
+    await album.run(bob, "online");
+  }
+
+  await control("Conflicting edits").focus();
+  await shot(page, "viewer-conflict-mark");
+  await page.keyboard.press("Enter");
+  const rivalOf = (name) => details.locator("figure", { hasText: name });
+  for (const [name, hash] of Object.entries(edits)) await expect(rivalOf(name).locator("img")).toHaveAttribute("src", new RegExp(hash));
+  await expect(rivalOf("bob").getByRole("button")).toBeInViewport();
+  await checkAccessible(page);
+  await shot(page, "viewer-conflict");
+
+  await rivalOf("bob").getByRole("button", { name: "Use this" }).click();
+  await page.getByRole("button", { name: "Show it anyway" }).click();
+  await expect(details.locator("figure")).toHaveCount(0);
+  await expect(frame.locator("img").first()).toHaveAttribute("src", new RegExp(edits.bob));
+  await control("Close the details").click();
+  await expect(control("Conflicting edits")).toBeHidden();
+});
