@@ -257,7 +257,7 @@ test("the first removal that a link cannot follow warns @desktop", async ({ page
 });
 
 for (const [bobsRecipe, told, isShownAnew] of [
-  ["crop:0,0,200,200", "Undone: Your changes are out of the picture, and the others stay.", true],
+  ["crop:0,0,200,200", "Undone: Your edits are gone. Those of others stay.", true],
   ["look:golden", "The album shows the same as before.", false],
 ]) {
   test(`an undo beneath another member's ${bobsRecipe} says what the album shows @desktop`, async ({ page, open, alice, bob, newAlbum }) => {

@@ -123,7 +123,11 @@ test("keys and the menu move photos, also into the next chapter @desktop", async
   await page.getByRole("menuitem", { name: "Move…" }).click();
   await page.getByRole("menuitem", { name: "To the beginning" }).click();
   await shown(page).toBe("c a b");
+  await shot(page, "chapters-arranging");
   await press(page, "End the choice");
+  await press(page, "Done");
+  await expect(page.getByText("Drag photos to their places.")).toHaveCount(0);
+  await shown(page).toBe("c a b");
 
   await album.run(alice, "chapter", "Sea", "b.jpg");
   await shown(page).toBe("Sea: b More photos: c a");

@@ -1,6 +1,6 @@
 // The timeline of an album: what it shows, choosing photos, and what can be done with them.
 import { readFileSync } from "node:fs";
-import { MARKUP, checkAccessible, expect, makePhotos, shot, test } from "./harness/index.js";
+import { MARKUP, checkAccessible, expect, fromAlbumMenu, makePhotos, shot, test } from "./harness/index.js";
 import { isScreenFull, measureScreen, withoutShortDays } from "./harness/screen.js";
 
 /** @typedef {import("@playwright/test").Page} Page */
@@ -142,7 +142,10 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await page.keyboard.press("Enter");
   await expect(page.getByText("The place “Xyzzyq” is not known")).toBeVisible();
   await expect(place).toHaveValue("Xyzzyq");
+  await place.fill("Home");
+  await expect(page.getByRole("radio", { name: /^Home, Washington/ }), "a namesake is seen before it is set").toBeVisible();
   await place.fill("Roma");
+  await expect(page.getByRole("radio", { name: /^Rome, .*Italy/ })).toBeChecked();
   await checkAccessible(page);
   await shot(page, "timeline-place");
   await page.keyboard.press("Enter");
@@ -161,10 +164,14 @@ test("photos chosen with the mouse are changed together, and each change is undo
   await press(page, "Add to an album");
   await page.getByRole("button", { name: other.name }).click();
   await expect(page.getByText(`Copied 2 photos to ${other.name}`)).toBeVisible();
+  await expect(chosen(page)).toBeHidden();
+  await expect(page.getByRole("button", { name: "Open the album" })).toBeVisible();
   expect(Object.keys(await images(other)).sort()).toEqual(["d.jpg", "e.jpg"]);
   await undo();
   expect(await images(other)).toEqual({});
 
+  await tile(page, "d.jpg").click({ modifiers: ["Control"] });
+  await tile(page, "e.jpg").click();
   await fromMenu("More for the chosen photos", "Move to another album");
   await page.getByRole("button", { name: other.name }).click();
   await expect.poll(() => names(page)).toEqual(["a.jpg", "b.jpg", "c.jpg", "f.jpg"]);
@@ -191,6 +198,45 @@ test("photos chosen with the mouse are changed together, and each change is undo
   expect(archive.match(/[cf](\.sepia)?\.jpg/g).sort()).toEqual(["c.jpg", "c.jpg", "f.jpg", "f.jpg"]);
   await undo();
   await expect(page.getByRole("link", { name: /2 files/ })).toHaveCount(0);
+});
+
+test("nothing cuts or covers a count, a year, a label or a button, and no message speaks of bytes", async ({ page, open, alice, newAlbum, isMobile, consoleErrors }) => {
+  const photos = ["2019-09-25", "2023-11-22", `2020-${new Date().toISOString().slice(5, 10)}`].map((day, index) => ({ name: `${index}.jpg`, taken: `${day}T12:00:00` }));
+  const album = await newAlbum({ name: "Summers and winters with the whole family", photos, members: { bob: "viewer" } });
+  const other = await newAlbum({ photos: 0 });
+  await album.run(alice, "describe-album", "Where we were when it was warm, and where we went when it was not");
+  await album.run(alice, "copy-image", "0.jpg", "--to", other.id);
+  const expectWhole = (locator) => expect.poll(() => locator.evaluateAll((all) => all.length > 0 && all.every((it) => it.scrollWidth <= it.clientWidth))).toBe(true);
+  await open(alice, `#/album/${album.id}`);
+  await expect(page.getByRole("button", { name: "On this day" })).toBeVisible();
+  await expectWhole(page.locator(".album-facts"));
+  await shot(page, "timeline-head");
+
+  await press(page, "Search");
+  await expect(page.getByRole("button", { name: "Search", exact: true })).toBeHidden();
+  await press(page, "Close the search");
+
+  await tile(page, "1.jpg").click();
+  await expect(page.locator(".viewer-title h2")).toContainText("2023");
+  await expectWhole(page.locator(".viewer-title h2"));
+  await press(page, "Details");
+  await press(page, "Rename");
+  consoleErrors.allow(/status of 413/);
+  await page.getByRole("textbox", { name: "Name", exact: true }).fill(`${"海".repeat(90)}.jpg`);
+  await page.keyboard.press("Enter");
+  await expect(page.getByText("This text is too long")).toBeVisible();
+  if (!isMobile) expect((await page.locator(".toast").boundingBox()).y, "above the dialog's buttons").toBeLessThan(100);
+  await press(page, "Cancel");
+  await page.evaluate((hash) => (location.hash = hash), `#/album/${album.id}`);
+
+  await fromAlbumMenu(page, "Choose photos");
+  for (const name of ["0.jpg", "1.jpg"]) await tile(page, name).click();
+  await press(page, "Remove from the album");
+  await expect(page.getByText("Removed 2 photos from the album · 1 was in no other album, and is in the trash")).toBeVisible();
+  await page.evaluate((hash) => (location.hash = hash), `#/album/${album.id}/trash`);
+  await expect(page.locator(".trash-grid li")).toHaveCount(2);
+  if (isMobile) await expectWhole(page.locator(".trash-grid small"));
+  await shot(page, "timeline-removed");
 });
 
 test("all works by keys @desktop", async ({ page, open, alice, newAlbum }) => {
@@ -272,7 +318,7 @@ test("a finger that rests on a photo chooses it @phone", async ({ page, open, al
   await expect(chosen(page)).toContainText("4 chosen");
   await checkAccessible(page);
   await shot(page, "timeline-choice");
-  await page.getByRole("button", { name: "Move to the trash" }).tap();
+  await page.getByRole("button", { name: "Remove from the album" }).tap();
   await expect.poll(() => names(page)).toEqual(["a.jpg", "c.jpg"]);
   await expect(chosen(page)).toBeHidden();
 });

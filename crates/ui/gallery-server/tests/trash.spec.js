@@ -148,7 +148,7 @@ test("one trash restores the photos of all albums, a deleted album and files tha
   await expect(removed).toHaveCount(2);
 
   await page.getByRole("button", { name: "Empty the trash" }).click();
-  await expect(dialog).toContainText("They stay in the albums that they were moved to.");
+  await expect(dialog).toContainText("Moved photos stay in their new albums.");
   await expect(dialog).not.toContainText("sepia");
   await dialog.getByRole("button", { name: "Delete permanently" }).click();
   await expect(page.getByRole("heading", { name: "The trash is empty" })).toBeVisible();

@@ -87,7 +87,7 @@ function ofEffects(who, effects) {
       if (effect.role === "none") return [tParts("{who} removed {name} from the album", { who, name: nameOf(effect.user) })];
       return [tParts("{who} changed what {name} can do", { who, name: nameOf(effect.user) }), ROLES[effect.role]?.label];
     case "member-quit": return [t("{name} has left the album", { name: nameOf(effect.user) })];
-    case "revoked": return [tParts("{who} shut a computer out", { who })];
+    case "revoked": return [tParts("{who} signed a computer out", { who })];
   }
 }
 

@@ -24,8 +24,8 @@ const TEXTS = {
   already_undone: () => t("This change is already undone."),
 
   // Members.
-  image_of_other_member: () => t("Another member added this photo. Ask them, or somebody who can remove and invite. Members shows who that is."),
-  role_too_low: () => t("Your role in this album does not allow this. Ask its owner, whom you find under Members."),
+  image_of_other_member: () => t("Another member added this photo. Ask them or the album’s owner."),
+  role_too_low: () => t("Your role in this album does not allow this. Ask its owner."),
   not_a_member: () => t("You are not a member of this album. Ask its owner for a code."),
   removed_from_album: ({ album, by }) => t("{who} has removed you from “{album}”. The photos that you have stay here.", { album, who: nameOf(String(by)) }),
   no_member_online: ({ album }) => t("No member of “{album}” is online. Try again when one of them has calotype running.", { album }),

@@ -141,6 +141,7 @@
  *   "api/filters": Rust.FilterList,
  *   "api/recipe-words": RecipeWords,
  *   "api/recipe": {recipe: string},
+ *   "api/places": {places: {name: string, position: string}[]},
  *   "api/download": Rust.PreparedDownload,
  *   "api/guest-links": Rust.GuestLinkList,
  *   "api/guest-links/make": Rust.GuestLinkEntry,

@@ -80,7 +80,7 @@ export function undoneText({ effect, lacks_originals: lacksOriginals }, doneText
     "taken-back": undone(doneText),
     "picture-stays": unchanged,
     "earlier-picture": undone(t("The album shows the earlier picture again.")),
-    "taken-out-of-edit": undone(t("Your changes are out of the picture, and the others stay.")),
+    "taken-out-of-edit": undone(t("Your edits are gone. Those of others stay.")),
   };
   return [texts[effect ?? "nothing"], lacksOriginals && t("No computer is known to have the originals of some of these photos.")].filter(Boolean).join(" · ");
 }

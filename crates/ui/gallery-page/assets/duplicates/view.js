@@ -127,7 +127,6 @@ export async function show(root, given) {
       visible.length && (mayChange ? t("The copy that you keep gets the tags, the names and your stars.") : t("You may not remove copies here.")),
       compared.waiting && tn(compared.waiting, "{n} photo is not here yet, and not compared.", "{n} photos are not here yet, and not compared."),
       compared.undecided && tn(compared.undecided, "{n} pair looks alike, but both photos stay.", "{n} pairs look alike, but both photos stay."),
-      compared.undecided && t("An original cannot be read here, one is an edit, or each has what the other lacks."),
     ];
     fill(summary, facts.filter(Boolean).join(" "));
     fillList(list, visible, (copies) => groupCard(api, copies, actions));

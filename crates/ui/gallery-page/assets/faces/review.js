@@ -76,6 +76,6 @@ export async function review(api, chosen) {
       ];
   const hasTicks = unseen.length > doubtful.size;
   showMore();
-  const body = [hasTicks && h("p", { class: "muted" }, t("Take the tick off each face that is somebody else. That is remembered.")), choices, more];
+  const body = [hasTicks && h("p", { class: "muted" }, t("Untick the faces of other people.")), choices, more];
   await closed(dialog({ title: titleOf(chosen), body, buttons }));
 }

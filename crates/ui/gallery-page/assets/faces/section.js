@@ -21,7 +21,7 @@ const LOOK_AGAIN = 10_000;
 function offerText({ download_bytes, sources }) {
   const hosts = sources.map((source) => source.split("/")[2]).join(", ");
   return [
-    t("This computer can sort the photos by faces, so that you name each person only once. What it measures stays here."),
+    t("Group the photos by faces, and name each person once. The face data stays on this computer."),
     download_bytes > 0 && t("It first downloads {size} ({hosts}).", { size: bytes(download_bytes), hosts }),
   ].filter(Boolean).join(" ");
 }
@@ -48,12 +48,12 @@ export function facesSection(context) {
   }
 
   async function turnOff() {
-    const question = { title: t("Stop finding faces"), text: t("This computer deletes what it has measured. The names stay."), danger: true };
+    const question = { title: t("Stop finding faces"), text: t("This computer deletes its face data. The names stay."), danger: true };
     if (await confirm(question)) await api.run("index-faces", { off: true });
   }
 
   async function forbid() {
-    const question = { title: t("Forbid finding faces"), text: t("The computers of all members delete what they have measured. The names stay."), danger: true };
+    const question = { title: t("Forbid finding faces"), text: t("All members’ computers delete their face data. The names stay."), danger: true };
     if (await confirm(question)) await change(api, api.run("forbid-faces", {}), t("Done"));
   }
 

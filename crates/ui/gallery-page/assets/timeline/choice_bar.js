@@ -11,11 +11,11 @@ const ON_PHONE = ["download", "copy", "remove"];
 const ON_DESKTOP = ["download", "link", "tag", "date", "turn", "filter", "copy", "remove"];
 /** A list that was opened for one purpose has only these buttons, on any screen. Each row begins with that purpose. */
 const FOR_ONE_PURPOSE = [["let-out", "remove"], ["add-here"]];
-/** After these the chosen photos are gone, or lie beneath new versions. */
-const ENDS_CHOICE = ["remove", "move", "filter", "chapter", "let-out", "not-person", "other-person"];
+/** After these the chosen photos are gone or show other pictures, or the next choice is likely to be for another album. */
+const ENDS_CHOICE = ["remove", "move", "copy", "filter", "original", "chapter", "let-out", "not-person", "other-person"];
 /** In a longer menu than this, those that change the photos are one tap further. */
 const UNFOLDED_MAX = 6;
-const CHANGES = ["person", "tag", "date", "place", "turn", "turn-left", "filter"];
+const CHANGES = ["person", "tag", "date", "place", "turn", "turn-left", "filter", "original"];
 
 export class ChoiceBar {
   #text = h("p", { class: "grows", role: "status" });

@@ -7,6 +7,7 @@ import { change, withProgress } from "../core/feedback.js";
 import { tickBox } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
 import { isAtLeast } from "../core/rights.js";
+import { go } from "../core/router.js";
 import { named } from "./actions.js";
 
 /** @typedef {import("./actions.js").Targets} Targets */
@@ -46,13 +47,16 @@ export async function copy(targets) {
 
   const wish = await askDestination(targets, t("Add to an album"), !images[0].album_ids && isAtLeast(me, "contributor") ? asChapter : undefined);
   if (wantsChapter) return (await import("../chapters/dialogs.js")).putIntoChapter(api, images);
-  return wish && addToAlbum(targets, wish.album, wish.withAllComments);
+  if (!wish) return null;
+
+  const open = { label: t("Open the album"), onClick: () => go(`#/album/${wish.album.id}`) };
+  return addToAlbum(targets, wish.album, wish.withAllComments, { text: "", action: open });
 }
 
-/** @param {Targets} targets @param {{id: string, name: string}} album */
-export function addToAlbum(targets, { id, name: album }, withAllComments = false) {
+/** @param {Targets} targets @param {{id: string, name: string}} album @param {boolean} [withAllComments] @param {Parameters<typeof change>[3]} [offer] */
+export function addToAlbum(targets, { id, name: album }, withAllComments = false, offer = null) {
   const work = withProgress(t("Working…"), (options) => changePhotos(targets, "copy-image", { to: id, all_comments: withAllComments }, options));
-  return change(targets.api, work, ({ done }) => (done ? tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album }) : t("{album} has them already", { album })));
+  return change(targets.api, work, ({ done }) => (done ? tn(done, "Copied {n} photo to {album}", "Copied {n} photos to {album}", { album }) : t("{album} has them already", { album })), offer);
 }
 
 /** @param {Targets} targets */

@@ -79,9 +79,9 @@ export class Filter {
   }
 
   clear() {
-    if (this.#opener instanceof HTMLElement) this.#opener.focus({ preventScroll: true });
     const wasSet = this.#tiles.isFiltered || !this.#tiles.isByDay;
     [this.form.hidden, this.#field.value, this.#only] = [true, "", null];
+    if (this.#opener instanceof HTMLElement) this.#opener.focus({ preventScroll: true });
     this.#search?.clear();
     if (wasSet) this.#apply();
   }

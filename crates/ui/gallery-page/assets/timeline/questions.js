@@ -1,11 +1,14 @@
 // The forms that ask for a tag, a date, a place and the size of JPEGs. Each stays open with its text if the node refuses it.
 
+import { ApiError, home } from "../core/api.js";
 import { fill, h } from "../core/dom.js";
 import { formDialog, tickBox } from "../core/forms.js";
 import { t } from "../core/language.js";
 import { roughDateAsTyped } from "../core/text.js";
 
 const TAGS_OFFERED_MAX = 16;
+/** Milliseconds after the last key until the places of a name are looked up. */
+const TYPING_MS = 300;
 /** The long side of a JPEG for a message, in pixels. */
 const SMALL_SIDE = 2048;
 
@@ -81,14 +84,44 @@ export function askDate(what, taken, note, submit) {
  * @param {(fields: {to?: string, clear?: boolean}) => Promise<Answer>} submit Gets the fields of `set-place`.
  */
 export function askPlace(what, note, submit) {
-  const hint = t("A name, such as “Rome” or “Paris, Texas”, or coordinates: 41.89, 12.49. Members see it, guests do not.");
+  const hint = t("A town, a region or coordinates. Only members see it.");
+  const input = wordsInput("to");
+  const list = h("div", { role: "radiogroup", "aria-label": t("Place"), hidden: true });
+  /** The text whose places are listed. */
+  let listedFor = "";
+
+  async function listPlaces() {
+    const name = input.value.trim();
+    const { places } = await home.get("api/places", { name });
+    if (name !== input.value.trim() || name === listedFor) return;
+
+    listedFor = name;
+    list.hidden = places.length === 0;
+    fill(list, places.map((place, index) => h("label", { class: "choice" }, h("input", { type: "radio", name: "position", value: place.position, checked: index === 0 }), place.name)));
+  }
+
+  let timer = 0;
+  input.addEventListener("input", () => {
+    clearTimeout(timer);
+    timer = setTimeout(() => listPlaces().catch(() => {}), TYPING_MS);
+  });
+
+  /** @param {Record<string, string>} values */
+  async function submitSeen({ to, position }) {
+    if (to === listedFor) return submit({ to: position ?? to });
+
+    // "Home" is a town in Washington too, so photos get no place whose whole name the user has not seen.
+    await listPlaces();
+    if (!list.hidden) throw new ApiError({ code: "", message: t("Choose the place from the list.") });
+    return submit({ to });
+  }
 
   return formDialog({
     title: `${t("Set the place")} · ${what}`,
-    fields: [field(t("Place"), wordsInput("to"), hint), note],
+    fields: [field(t("Place"), input, hint), list, note],
     yes: t("Set"),
     other: { label: t("As in the file"), needsFields: false },
-    submit: ({ to, other }) => submit(other ? { clear: true } : { to }),
+    submit: (values) => (values.other ? submit({ clear: true }) : submitSeen(values)),
   });
 }
 
@@ -103,7 +136,7 @@ export function askJpegSize(what) {
     choice(String(SMALL_SIDE), t("Small"), t("For a message: at most {n} pixels on the long side", { n: SMALL_SIDE })),
   ];
   const withoutPlace = tickBox(t("Remove the place from photos and videos"));
-  const credit = tickBox(t("Name whoever added a photo as its photographer, if the photo names nobody"));
+  const credit = tickBox(t("Credit the uploader if a photo names no photographer"));
   credit.input.disabled = true;
 
   // A small picture is meant for others, and only such a picture gets a credit.

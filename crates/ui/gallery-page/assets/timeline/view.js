@@ -3,7 +3,7 @@
 import { chooseFromPhotos } from "../all/adding.js";
 import { home } from "../core/api.js";
 import { button, fill, h, icon } from "../core/dom.js";
-import { showError, toast } from "../core/feedback.js";
+import { showError } from "../core/feedback.js";
 import { isEnglish, t, tn } from "../core/language.js";
 import { keepCurrent } from "../core/news.js";
 import { avatar } from "../core/people.js";
@@ -71,9 +71,18 @@ export async function show(root, context) {
 
   const sharing = isAtLeast(me, "contributor") ? [{ label: t("Share"), icon: "link", onClick: share }] : [];
   const wide = h("div", { class: "album-sharing" }, sharing.map((action) => button({ ...action, kind: "plain" })));
+
+  const howToArrange = matchMedia("(hover: none)").matches ? t("Hold a photo to choose it, and hold it again to drag.") : t("Drag photos to their places.");
+  const done = button({ label: t("Done"), kind: "primary", onClick: endArranging });
+  const arrangingBar = h("div", { class: "arranging-bar", role: "status" }, h("p", { class: "grows" }, howToArrange), done);
   async function beginArranging() {
     if (!tiles.isArranged) await timeline.listIn("album");
-    toast(t("Drag photos to their places. With a finger, hold a photo to choose it, and hold it again to drag."));
+    root.querySelector(".timeline-body")?.before(arrangingBar);
+  }
+  async function endArranging() {
+    arrangingBar.remove();
+    // An album that nobody has arranged after all is listed by date again.
+    if (tiles.order === "album") await timeline.listIn(null);
   }
   const openChapters = () => import("../chapters/dialogs.js").then((dialogs) => dialogs.openChapters(context)).catch(showError);
   const arranging = () => [{ label: t("Arrange"), icon: "sort", onClick: beginArranging }, { label: t("Chapters"), icon: "caption", onClick: openChapters }];

@@ -54,7 +54,7 @@ const problemLine = (text) => h("p", { class: "problem" }, text);
 /** @type {(albums: TrashedAlbum[], labels: Map<string, string>) => Promise<unknown>} */
 export function emptyTrash(albums, labels) {
   const hasMoved = albums.some(({ moved }) => moved > 0);
-  const remark = hasMoved ? t("That includes the traces of moved photos. They stay in the albums that they were moved to.") : "";
+  const remark = hasMoved ? t("Moved photos stay in their new albums.") : "";
   return deleteForGood({ albums: albums.map(({ id }) => id) }, null, labels, remark);
 }
 

@@ -436,7 +436,7 @@ test("a description reaches an open page, and a photo is downloaded as a JPEG", 
 
   await fromAlbumMenu(page, "Download as JPEG…");
   await page.getByRole("radio", { name: /^Small/ }).check();
-  await page.getByRole("checkbox", { name: /^Name whoever added/ }).check();
+  await page.getByRole("checkbox", { name: /^Credit the uploader/ }).check();
   await page.getByLabel("JPEG quality").fill("40");
   await page.getByLabel("Numbered file names").fill("weekend-##");
   await checkAccessible(page);

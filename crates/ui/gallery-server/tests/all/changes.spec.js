@@ -76,12 +76,10 @@ test("the trash counts seventy photos of two albums once, and restores and delet
   await user.stop("SIGKILL");
 });
 
-test("stars and the trash reach an album that the photo has entered since it was chosen @desktop", async ({ library: { user, family, inBoth }, page, open }) => {
+test("stars and the trash reach an album that the photo has entered since it was chosen @desktop", async ({ library: { user, camera, family, inBoth }, page, open }) => {
   await open(user, "#/all");
   await choose(page, "b");
-  await press(page, "Add to an album");
-  await page.getByRole("button", { name: /^Family/ }).click();
-  await expect(page.getByText("Copied 1 photo to Family")).toBeVisible();
+  await camera.run(user, "copy-image", "b.jpg", "--to", family.id);
 
   await press(page, "Give stars");
   await page.getByRole("menuitem", { name: "3 stars" }).click();
@@ -187,11 +185,11 @@ test("a contributor is offered the trash only for their own photos @desktop", as
   await open(bob, `#/album/${family.id}`);
   await choose(page, "a");
   await expect(page.getByRole("button", { name: "Add to an album" })).toBeVisible();
-  await expect(page.getByRole("button", { name: "Move to the trash" })).toHaveCount(0);
+  await expect(page.getByRole("button", { name: "Remove from the album" })).toHaveCount(0);
 
   await tile(page, "d").click();
-  await press(page, "Move to the trash");
-  await expect(page.getByText(/^Moved d\.jpg to the trash · Not done: a\.jpg/)).toBeVisible();
+  await press(page, "Remove from the album");
+  await expect(page.getByText(/^Removed d\.jpg from the album · Not done: a\.jpg/)).toBeVisible();
   await page.close();
   await own.discard();
 });

@@ -50,11 +50,13 @@ test("the page opens with all photos, which are shared into a new album in one s
   await press(page, "Undo");
   await expect.poll(inBest).toEqual([]);
 
+  await fromAlbumMenu(page, "Choose photos");
+  for (const name of "abc") await tile(page, name).click();
+  const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
+  expect([download.suggestedFilename(), await download.failure()]).toEqual(["Photos.zip", null]);
   await press(page, "Add to an album");
   await page.getByRole("button", { name: /^Lake/ }).click();
   await expect(page.getByText("Copied 1 photo to Lake")).toBeVisible();
-  const [download] = await Promise.all([page.waitForEvent("download"), press(page, "Download")]);
-  expect([download.suggestedFilename(), await download.failure()]).toEqual(["Photos.zip", null]);
   await town.run(user, "remove-image", "c.jpg", "d.jpg");
   await shown(page).toBe("abc");
 

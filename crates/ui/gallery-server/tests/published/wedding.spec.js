@@ -215,7 +215,7 @@ test("only the waiting photos that were chosen are let out, and a removal says t
 
   await alice.stop();
   await page.getByRole("button", { name: "Choose all", exact: true }).click();
-  await page.getByRole("button", { name: "Move to the trash" }).click();
+  await page.getByRole("button", { name: "Remove from the album" }).click();
   await expect(page.getByText("Moved 4.jpg to the trash", { exact: true })).toBeVisible();
   expect((await album.run(bob, "remove-image", "5.jpg")).still_shown).toMatchObject([{ link: id, by: "alice", computer: expect.any(String) }]);
 
@@ -223,7 +223,7 @@ test("only the waiting photos that were chosen are let out, and a removal says t
   await page.getByRole("button", { name: "More", exact: true }).click();
   await page.getByRole("menuitem", { name: "Choose photos" }).click();
   await page.locator(".tile").first().click();
-  await page.getByRole("button", { name: "Move to the trash" }).click();
+  await page.getByRole("button", { name: "Remove from the album" }).click();
   await expect(page.getByText("may show it until the computer of alice")).toBeVisible();
   await shot(page, "wedding-removed");
 });
