@@ -198,5 +198,7 @@ pub fn explain_missing_background(failure: Failure, name: &str) -> Failure {
         return failure;
     }
     let message = format!("there is no colour and no image {}", quote_if_needed(name));
-    Failure::new(Code::NotFound, message, unknown.hint())
+    // The cause stays, since a job service may know the name as that of an algorithm.
+    let cause = failure.cause;
+    Failure { cause, ..Failure::new(Code::NotFound, message, unknown.hint()) }
 }
