@@ -3,7 +3,7 @@
 use std::collections::BTreeSet;
 use std::ops::Range;
 
-use super::dates::YEARS;
+use super::dates::{Date, YEARS, month_named};
 use super::meaning::{Meaning, Quality};
 use super::vocabulary::is_among;
 use super::{calendar, chinese, fold};
@@ -110,7 +110,8 @@ fn words_of(text: &str) -> Vec<Word> {
         if is_dashed {
             words.extend(Word::new(typed, is_dashed));
         } else {
-            words.extend(chinese::cut(typed).into_iter().filter_map(|piece| Word::new(piece, is_dashed)));
+            let pieces = range_in_words(typed, after).unwrap_or_else(|| chinese::cut(typed));
+            words.extend(pieces.into_iter().filter_map(|piece| Word::new(piece, is_dashed)));
         }
         if let Some(last) = words.last_mut() {
             last.is_before_comma |= after.starts_with(COMMAS);
@@ -118,6 +119,24 @@ fn words_of(text: &str) -> Vec<Word> {
         rest = after.trim_start_matches(is_gap);
     }
     words
+}
+
+/// The words for a span as `--taken` has it, and for the `13-14` of `13-14 July`. Folding would drop the signs between their ends.
+fn range_in_words<'a>(typed: &'a str, after: &str) -> Option<Vec<&'a str>> {
+    let is_date = |end: &str| end.starts_with(char::is_numeric) && Date::read(&fold(end), true).is_some();
+    if let Some(ends) = typed.split_once("..") {
+        return match ends {
+            ("", last) => is_date(last).then(|| vec!["until", last]),
+            (first, "") => is_date(first).then(|| vec!["since", first]),
+            (first, last) => (is_date(first) && is_date(last)).then(|| vec![first, "to", last]),
+        };
+    }
+
+    let (first, last) = typed.split_once(['-', '–'])?;
+    let next_word = fold(after.split_whitespace().next()?);
+    month_named(next_word.trim_start())?;
+    let is_day = |end: &str| end.trim_end_matches('.').parse::<u8>().is_ok();
+    (is_day(first) && is_day(last)).then(|| vec![first, "to", last])
 }
 
 /// How many of the first words are one of the [`OPENINGS`]. Some other word has to follow them.
@@ -214,6 +233,21 @@ impl Query {
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_range_may_be_written_with_dots_or_a_dash() {
+        for (text, expected) in [
+            ("2024-07-13..2024-07-14", "2024-07-13 to 2024-07-14"),
+            ("13-14 july 2024", "2024-07-13 to 2024-07-14"),
+            ("2024-07..2024-08", "2024-07-01 to 2024-08-31"),
+            ("..1999", "1999-12-31 or earlier"),
+            ("2024-07..", "2024-07-01 or later"),
+        ] {
+            let query = Query::parse(text).unwrap();
+            let Some(Meaning::Span(span)) = query.meaning(0..query.words.len()) else { panic!("{text}") };
+            assert_eq!(span.text(), expected);
+        }
+    }
 
     #[test]
     fn a_query_has_a_word_and_stays_within_its_limits() {
