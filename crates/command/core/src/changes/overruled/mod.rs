@@ -145,10 +145,10 @@ impl OverruledWork {
         }
     }
 
-    /// `bob wrote "Dusk"; meanwhile alice wrote "Dawn"`, for the list of conflicts.
+    /// `bob wrote "Dusk"; meanwhile alice wrote "Dawn", which counts`, for the list of conflicts.
     pub fn both_sides(&self) -> String {
         let other_side = match &self.winner_text {
-            Some(text) => format!("meanwhile {} {}", self.other_user(), shorten(text, 80)),
+            Some(text) => format!("meanwhile {} {}, which counts", self.other_user(), shorten(text, 80)),
             None => self.reason(),
         };
         format!("{} {}; {other_side}", shorten(&self.user, USER_NAME_COLUMNS), self.short_text())

@@ -119,7 +119,10 @@ fn lost_changes_are_named_and_can_be_listed_alone() {
 
     let listed = bob.ok(&["log", "--overruled"]);
     assert_eq!(listed.lines().count(), 1, "{listed}");
-    assert!(listed.ends_with("a.bmp: bob wrote \"Dusk\"; meanwhile alice wrote \"Dawn\"\n"), "{listed}");
+    assert!(
+        listed.ends_with("a.bmp: bob wrote \"Dusk\"; meanwhile alice wrote \"Dawn\", which counts\n"),
+        "{listed}"
+    );
     assert_eq!(bob.ok(&["conflicts"]), listed);
     assert_eq!(bob.ok(&["log", "--overruled", "--image", "b.bmp"]), "");
 

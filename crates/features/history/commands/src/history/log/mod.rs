@@ -259,7 +259,7 @@ impl Log {
     }
 }
 
-/// `a.jpg: bob wrote "Dusk"; meanwhile alice wrote "Dawn"`, by the ids of the commands. The photo may be in the trash.
+/// `a.jpg: bob wrote "Dusk"; meanwhile alice wrote "Dawn", which counts`, by the ids of the commands. The photo may be in the trash.
 fn texts_of_lost_work(album: &Album, overruled: &[OverruledWork]) -> BTreeMap<String, String> {
     let file_of = |work: &OverruledWork| work.hash.map(|hash| hash.0);
     let names = album.names_of(&overruled.iter().filter_map(file_of).collect());
