@@ -16,6 +16,9 @@ pub struct Warnings {
     /// The flag or the word of a search that has left nothing of the selection.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub emptied_by: Option<String>,
+    /// How many images `--per` has left out, because their date is missing or too rough.
+    #[serde(skip_serializing_if = "Option::is_none")]
+    pub ungrouped: Option<u64>,
     /// That the user has followed an heir who was removed, or whom the owner did not name.
     #[serde(skip_serializing_if = "Option::is_none")]
     pub heir_warning: Option<String>,
@@ -36,6 +39,10 @@ impl Warnings {
             self.match_doubts.iter().map(|doubt| format!("warning: {}\n", clean(doubt))).collect();
         notes.extend(self.tie.iter().map(Tie::line));
         notes.extend(self.emptied_by.iter().map(|flag| format!("{}\n", emptied_text(flag))));
+        if let Some(count) = self.ungrouped {
+            let images = human::count(count, "image", "images");
+            notes += &format!("--per has left out {images} whose date is missing or too rough\n");
+        }
         notes.extend(self.still_shown.iter().map(StillShown::line));
         notes.extend(self.audience_changes.iter().map(AudienceChange::notes));
         notes.extend(

@@ -238,6 +238,7 @@ async fn check_and_run(
     reply.warnings.match_doubts = match_doubts;
     reply.warnings.emptied_by = selection_report.emptied_by();
     reply.warnings.tie = selection_report.tie();
+    reply.warnings.ungrouped = selection_report.ungrouped();
     if let Some(heirs_before) = heirs_before
         && let Some(warning) = Box::pin(heirs_before.of_written_album(node)).await
     {

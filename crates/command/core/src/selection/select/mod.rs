@@ -108,7 +108,7 @@ pub struct SelectFlags {
     #[arg(long, short = 'n', value_name = "N", value_parser = parse_count, allow_negative_numbers = true)]
     pub limit: Option<usize>,
     /// Apply --limit to each day, month, year or member
-    #[arg(long, value_name = "GROUP", requires = "limit")]
+    #[arg(long, value_name = "GROUP", requires = "limit", ignore_case = true)]
     #[serde(skip_serializing_if = "Option::is_none")]
     pub per: Option<Per>,
     /// Skip the first N images

@@ -46,13 +46,17 @@ impl SelectFlags {
         let (Some(per), Some(limit)) = (self.per, self.limit) else { return order };
 
         let mut groups: BTreeMap<String, Vec<usize>> = BTreeMap::new();
+        let mut ungrouped = 0;
         for position in order {
-            if let Some(group) = per.group_of(node, &views[position]) {
-                groups.entry(group).or_default().push(position);
+            match per.group_of(node, &views[position]) {
+                Some(group) => groups.entry(group).or_default().push(position),
+                None => ungrouped += 1,
             }
         }
         if groups.is_empty() && !views.is_empty() {
             self.report.note(Outcome::Undated);
+        } else if ungrouped > 0 {
+            self.report.note_ungrouped(ungrouped);
         }
         groups.into_values().flat_map(|group| group.into_iter().take(limit)).collect()
     }

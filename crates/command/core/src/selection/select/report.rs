@@ -23,6 +23,7 @@ pub(super) enum Outcome {
 struct Findings {
     outcome: Option<Outcome>,
     tie: Option<Tie>,
+    ungrouped: Option<u64>,
 }
 
 /// Carries the findings from the selection, deep inside a command, to the registry, which adds them to the reply. All clones of a
@@ -40,6 +41,11 @@ impl PartialEq for SelectionReport {
 impl SelectionReport {
     pub fn tie(&self) -> Option<Tie> {
         self.0.as_ref()?.lock().tie
+    }
+
+    /// How many images `--per` has left out, because their date is missing or too rough.
+    pub fn ungrouped(&self) -> Option<u64> {
+        self.0.as_ref()?.lock().ungrouped
     }
 
     /// The flag or the words; `None` if something was selected.
@@ -84,6 +90,12 @@ impl SelectionReport {
             let mut findings = findings.lock();
             let earlier = findings.outcome.take();
             findings.outcome = earlier.max(Some(outcome));
+        }
+    }
+
+    pub(super) fn note_ungrouped(&self, count: u64) {
+        if let Some(findings) = &self.0 {
+            findings.lock().ungrouped = Some(count);
         }
     }
 

@@ -180,13 +180,18 @@ impl Show for ImageCounts {
             0 => right(".").paint(|t| paint.dim(t)),
             count => right(count.to_string()),
         };
+
+        // Sorted by their text, the decades stand among the years.
+        let mut dated_rows = BTreeMap::new();
+        for (decade, count) in &self.decades {
+            dated_rows.insert(decade.clone(), vec![left(decade), cell(*count)]);
+        }
         for YearCount { year, images, months } in &self.years {
             let sum = right(images.to_string()).paint(|t| paint.bold(t));
-            rows.push([left(year.to_string()), sum].into_iter().chain(months.map(cell)).collect());
+            let row = [left(year.to_string()), sum].into_iter().chain(months.map(cell));
+            dated_rows.insert(format!("{year:04}"), row.collect());
         }
-        for (decade, count) in &self.decades {
-            rows.push(vec![left(decade), cell(*count)]);
-        }
+        rows.extend(dated_rows.into_values());
         if self.undated > 0 {
             rows.push(vec![left("none"), cell(self.undated)]);
         }

@@ -42,6 +42,8 @@ fn a_rough_date_is_shown_searched_and_exported_as_that_when_read_back() {
         assert_eq!(counts["years"][0], json!({"year": 1965, "images": 1, "months": ([0; 12])}), "{line:?}");
         assert_eq!(counts["decades"], json!({"1960s": 1}), "{line:?}");
     }
+    assert!(home.ok(&["timeline"]).lines().nth(1).unwrap().starts_with("1960s"));
+    assert_eq!(home.json(&["get-images", "--limit", "1", "--per", "month"])["ungrouped"], 2);
 
     for (words, found) in [
         ("new year", &[][..]),
