@@ -55,7 +55,14 @@ pub(crate) fn parse_taken(text: &str) -> Result<TakenChoice, String> {
 pub fn parse_date(text: &str) -> Result<String, String> {
     let forms =
         "write 1970s, 1974, 1974-08, 1974-08-17 or '1974-08-17 18:30', with a day that the calendar has";
-    beginning_of_time(text).or_else(|| find::words::date_in_words(text)).ok_or(forms.to_owned())
+    let in_words_with_time = || {
+        let (day, time) = text.trim().rsplit_once(' ').filter(|(_, time)| time.contains(':'))?;
+        beginning_of_time(&format!("{} {time}", find::words::date_in_words(day)?))
+    };
+    beginning_of_time(text)
+        .or_else(|| find::words::date_in_words(text))
+        .or_else(in_words_with_time)
+        .ok_or(forms.to_owned())
 }
 
 /// The first moment of a year, a month or the like, given as the beginning of a time.
@@ -101,6 +108,7 @@ mod tests {
             ("July 1972", "1972-07"),
             ("the 1960s", "1960s"),
             ("4 July 2024", "2024-07-04"),
+            ("3 march 2019 14:30", "2019-03-03T14:30"),
         ] {
             assert_eq!(parse_date(typed).as_deref(), Ok(date), "{typed}");
         }

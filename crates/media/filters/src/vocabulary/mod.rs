@@ -30,6 +30,7 @@ mod words;
 pub use self::labels::{CHOICE_LABELS, FILTER_LABELS, LOOKS, Look};
 pub use self::lengths::{EXAMPLE_SIDE, LENGTHS, Length, STYLE_SIDE};
 pub use self::open::{OpenRecipe, PhotoSize, Stronger, complete, is_open, stronger, with_stand_ins};
+pub use self::refusals::is_wish_for_original;
 pub use self::sides::read_for_editor;
 use self::steps::StepWording;
 use self::tokens::Token;

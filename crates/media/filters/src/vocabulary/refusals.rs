@@ -38,7 +38,7 @@ const CSS_FACTORS: [(&str, &str); 3] =
 const CSS_FACTOR_MAX: f32 = 3.0;
 
 /// What people type to get a photo back as it was.
-const WISHES_FOR_ORIGINAL: [&str; 4] = ["original", "none", "no filter", "no look"];
+const WISHES_FOR_ORIGINAL: [&str; 5] = ["original", "none", "off", "no filter", "no look"];
 /// Before the bare name of a filter, these are no step of their own: `auto rotate` asks to set a photo upright.
 const VERBS: [&str; 5] = ["auto", "automatic", "fix", "improve", "restore"];
 /// After one of these, `edges` means a part of the photo and not the filter that draws outlines.
@@ -105,16 +105,21 @@ pub(super) fn check_complaints(tokens: &[Token]) -> Checked {
     }
 }
 
+/// Whether the words ask for the photo as it was, as `none` does.
+pub fn is_wish_for_original(typed_words: &[&str]) -> bool {
+    let text = typed_words.join(" ");
+    WISHES_FOR_ORIGINAL.iter().any(|wish| wish.eq_ignore_ascii_case(text.trim()))
+}
+
 /// Fails for `no filter`, which is no step.
 pub(super) fn check_wish_for_original(typed_words: &[&str]) -> Checked {
-    let text = typed_words.join(" ");
-    if !WISHES_FOR_ORIGINAL.iter().any(|wish| wish.eq_ignore_ascii_case(text.trim())) {
+    if !is_wish_for_original(typed_words) {
         return Ok(());
     }
 
     let advice =
-        "any look at 0% takes a look off and keeps the crop, as in \0/filter --all classic 0% --show";
-    Err(refusal("recipe", "the wish", "a filter", &text, advice.to_owned()))
+        "\0/setTop NAME shows the original again; the recipe classic 0% with --show takes only the look off";
+    Err(refusal("recipe", "the wish", "a filter", &typed_words.join(" "), advice.to_owned()))
 }
 
 /// Fails for `auto rotate` and `sharpen edges`. As two steps they would lay the photo on its side, or leave only its outlines.

@@ -10,7 +10,9 @@ pub use super::suggest::sole_guess::{is_harmless_short_form, sole_guess};
 use crate::api::{Cause, Code, Failure, Hint};
 use crate::cli::names::{self, Spelling};
 use crate::cli::parse::parser_for;
+use commands_core::arguments::offered_line::offered_line;
 use commands_core::arguments::spaced_names::file_extension;
+use commands_core::selection::image_choice::looks_like_pattern;
 
 /// As [`failure`], with a better hint where the whole line shows what was meant. `words` are those after the program's name.
 pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling) -> Failure {
@@ -51,9 +53,17 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
                 .clone_into(&mut failure.hint);
         }
         // `ls -l`
-        (ErrorKind::UnknownArgument, ["ls", ..]) if is_long_listing(error) => {
+        (ErrorKind::UnknownArgument, ["ls", ..]) if is_about(error, "-l") => {
             "\0/getImages lists the images, and \0/getMetadata shows all their details"
                 .clone_into(&mut failure.hint);
+        }
+        // clap would suggest `--reverse`.
+        (ErrorKind::UnknownArgument, ["filter", ..]) if is_about(error, "--remove") => {
+            return way_to_original(failure.message, words);
+        }
+        // Only `--per` needs that flag.
+        (ErrorKind::MissingRequiredArgument, _) if failure.message.ends_with("needs --limit N") => {
+            "add --limit 1 to get one image of each group".clone_into(&mut failure.hint);
         }
         // Without the name of an image, people want to open the album.
         (ErrorKind::MissingRequiredArgument, ["open"]) => {
@@ -68,8 +78,20 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
     failure
 }
 
-fn is_long_listing(error: &clap::Error) -> bool {
-    matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(flag)) if flag == "-l")
+/// For `filter a.jpg --remove`. Only a line with one name and no other flag is corrected, so that it means the same photo.
+fn way_to_original(message: String, words: &[String]) -> Failure {
+    match words {
+        [_, name, _] if !name.starts_with('-') && !looks_like_pattern(name) => {
+            let line = offered_line("\0/setTop", &[name.as_str()], &[]);
+            let hint = format!("to show the original again, type {line}");
+            Failure::new(Code::Usage, message, hint).caused_by(Cause::Correction { line })
+        }
+        _ => Failure::new(Code::Usage, message, "\0/setTop NAME shows the original again"),
+    }
+}
+
+fn is_about(error: &clap::Error, flag: &str) -> bool {
+    matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::String(typed)) if typed == flag)
 }
 
 pub(super) fn is_about_flag(error: &clap::Error) -> bool {
@@ -363,6 +385,21 @@ mod tests {
 
         let hint = failure_of_line(&error, &words, Spelling::Slash).hint;
         assert!(hint.contains("/guestLink") && !hint.contains("oma"), "{hint}");
+    }
+
+    #[test]
+    fn a_hint_has_what_the_line_was_after() {
+        for (line, expected) in [
+            ("filter beach --remove", "/setTop beach"),
+            ("move beach best", "/moveImage beach --to best"),
+            ("ls --per Month", "--limit 1"),
+        ] {
+            let words: Vec<String> = line.split(' ').map(String::from).collect();
+            let error = crate::cli::parse::parse_line(&words).unwrap_err();
+
+            let hint = failure_of_line(&error, &words, Spelling::Slash).hint;
+            assert!(hint.contains(expected), "{hint}");
+        }
     }
 
     #[test]

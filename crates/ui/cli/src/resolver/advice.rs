@@ -407,6 +407,12 @@ impl Adviser<'_> {
         let offer = self.line.offer(&values, &[]);
 
         if joins(Fit::Guessed) {
+            if let Some(with_photos) = self.with_photos_after_title(best) {
+                let hint = format!(
+                    "a title with spaces needs quotes: {with_photos}; if the title goes on, type {offer}"
+                );
+                return Some(with_hint(self.failure, hint));
+            }
             return Some(self.correction_beside_suggestion("a new name with spaces needs quotes:", offer));
         }
 
@@ -415,6 +421,23 @@ impl Adviser<'_> {
             joins(Fit::Unknown) || (best.joins_words() && self.failure.code == Code::NotFound);
         let hint = format!("check the spelling, and put a name with spaces in quotes: {offer}");
         is_about_name.then(|| with_hint(self.failure, hint))
+    }
+
+    /// `/chapter Old days scan`, whose best reading has taken the photo `scan` into the title. `/chapter At the beach` looks the same.
+    fn with_photos_after_title(&self, best: &Reading) -> Option<String> {
+        let (title, others) = best.groups.split_first().filter(|_| self.line.name == "chapter")?;
+        let words = self.line.words_at(&title.positions);
+        let last = words.iter().rposition(|word| self.knowledge.meaning(word, NamedKind::Image).is_none())?;
+        let (title_words, photos) = words.split_at(last + 1);
+        if photos.is_empty() {
+            return None;
+        }
+
+        let title = title_words.join(" ");
+        let mut arguments = vec![without_curly_quotes(&title)];
+        arguments.extend_from_slice(photos);
+        arguments.extend(others.iter().map(|group| group.value.as_str()));
+        Some(self.line.offer(&arguments, &[]))
     }
 }
 

@@ -38,6 +38,7 @@ use commands_core::arguments::spaced_names::file_extension;
 use commands_core::control::Control;
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::looks_like_pattern;
+use commands_core::selection::typed_dates::parse_date;
 use status_commands::meanings::NamedKind;
 
 /// A line that was refused because of its words.
@@ -110,6 +111,9 @@ impl RefusedLine {
     }
 
     fn judge(&self, line: &Line, knowledge: &Knowledge, failure: &Failure) -> Option<Verdict> {
+        if let Some(words) = with_whole_date(line) {
+            return Some(Verdict::Run(words));
+        }
         if let Some(verdict) = self.join_value_of_flag(line, knowledge, failure) {
             return Some(verdict);
         }
@@ -286,6 +290,13 @@ impl RefusedLine {
             }
         }
     }
+}
+
+/// The words of `/setDate a.jpg --to 3 March 2019`, with the date as one word.
+fn with_whole_date(line: &Line) -> Option<Vec<String>> {
+    let flag = line.flags.iter().find(|flag| line.name == "set-date" && flag.name == "to")?;
+    let joined_line = line.with_longer_value(flag, |text| parse_date(text).is_ok())?;
+    Some(joined_line.words)
 }
 
 /// The failure for a reading that has a removed image in the place of an image of the album.

@@ -9,11 +9,12 @@ use super::grammar::{Grammar, Slot, Thing};
 use super::knowledge::Knowledge;
 use super::line::Line;
 use super::readings::Reader;
-use commands_core::arguments::offered_line::flag_with_value;
+use commands_core::arguments::offered_line::{flag_with_value, offered_line};
 use commands_core::arguments::recipe_words::{failure_of, first_filter, has_likely_correction};
 use commands_core::arguments::spaced_names::{NAME_WORDS_MAX, file_extension};
 use commands_core::prelude::*;
 use commands_core::selection::image_choice::looks_like_pattern;
+use commands_core::selection::select::SELECTING_FLAGS;
 use editing_commands::editing::generated_background::BackgroundWish;
 use status_commands::meanings::NamedKind;
 
@@ -36,6 +37,10 @@ pub(super) fn explain_wrong_recipe(
     let words = line.words_at(&line.arguments[start..]);
     let first_word = *words.first()?;
     let misread = vocabulary::read(&words).err()?;
+
+    if vocabulary::is_wish_for_original(&words) {
+        return offer_originals(line, &reading.values(), failure);
+    }
 
     // Only a job service knows its algorithms.
     if line.has_flag("lab") && first_filter(first_word).is_none() {
@@ -72,6 +77,23 @@ pub(super) fn explain_wrong_recipe(
         explained = with_correction(&explained, &introduction, line.offer(&arguments, &[]));
     }
     Some(explained)
+}
+
+/// For `/filter a.jpg none`. `None` if a pattern or a flag chooses the images, since `/setTop` would take their versions too.
+fn offer_originals(line: &Line, images: &[&str], failure: &Failure) -> Option<Failure> {
+    let has_selection = SELECTING_FLAGS.iter().any(|flag| line.has_flag(flag));
+    if line.name != "filter"
+        || images.is_empty()
+        || has_selection
+        || images.iter().any(|name| looks_like_pattern(name))
+    {
+        return None;
+    }
+
+    let album = line.flag_value("album").map(|album| flag_with_value("album", album));
+    let offer = offered_line("\0/setTop", images, album.as_slice());
+    let explained = Failure::new(failure.code, "that is not a filter", "");
+    Some(with_correction(&explained, "to show the original again, type", offer))
 }
 
 /// The line to offer for `/filter a.jpg sepia out.jpg`. `words` are those after the images.

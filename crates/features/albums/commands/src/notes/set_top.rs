@@ -88,7 +88,11 @@ impl Command for SetTop {
                     && other != file
                 {
                     let message = format!("{name} and {} are of one stack", view.name);
-                    return Err(Failure::new(Code::Usage, message, "name the one that is to be shown; \0/filter --all classic 0% --show takes all looks off"));
+                    return Err(Failure::new(
+                        Code::Usage,
+                        message,
+                        "name the one that is to be shown; \0/filter NAME classic 0% --show takes a look off",
+                    ));
                 }
                 if let Some(photo) = album.images_of_blob(&top).first() {
                     let has_alternative = || !stacks.others([top], stacks::Reach::Beneath).is_empty();

@@ -7,6 +7,19 @@ use testkit::stacks::run;
 use crate::{add_photos, listed, says};
 
 #[test]
+fn a_title_and_a_date_may_be_typed_without_quotes() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    add_photos(&world, &alice, "ab");
+
+    let refusal = alice.run(&["chapter", "Old", "days", "b"], "").err;
+    assert!(refusal.contains("'Old days' b"), "{refusal}");
+    let dated = alice.ok(&["set-date", "a.bmp", "--to", "3", "March", "2019", "14:30"]);
+    assert!(dated.contains("2019-03-03 14:30"), "{dated}");
+}
+
+#[test]
 fn chapters_are_made_filled_moved_renamed_removed_and_undone() {
     let world = World::new();
     let _peers = world.trip(&["alice"]);

@@ -23,6 +23,11 @@ pub(crate) fn with_arguments(mut suggestions: Vec<String>, arguments: &[&str]) -
         suggestions.retain(|suggestion| !is_for_album(suggestion));
     }
 
+    // `/revert cat` names a photo, and `/undo` takes only the id of a command.
+    if suggestions.len() > 1 && !arguments[0].chars().all(|letter| letter.is_ascii_hexdigit()) {
+        suggestions.retain(|suggestion| suggestion != "undo");
+    }
+
     suggestions
         .into_iter()
         .map(|suggestion| whole_line(&suggestion, arguments).unwrap_or(suggestion))
@@ -77,6 +82,9 @@ fn fill_in(suggestion: &str, arguments: &[&str]) -> Option<String> {
         (["online"], [], [member]) => return Some(offered_line("unblock", &[*member], &[])),
         (["copy-image" | "move-image"], [_, ..], [album]) => {
             return Some(offered_line(words[0], &names, &[flag_with_value("to", album)]));
+        }
+        (["copy-image" | "move-image"], [], [name, album]) => {
+            return Some(offered_line(words[0], &[*name], &[flag_with_value("to", album)]));
         }
         // Its argument is the folder to write to.
         (["export"], [_, ..], _) => return None,

@@ -79,6 +79,10 @@ mod tests {
         for (typed, meant) in [
             ("whoami", "status"),
             ("who", "members"),
+            ("?", "help"),
+            ("revert cat", "setTop cat"),
+            ("unfilter cat.jpg", "setTop cat.jpg"),
+            ("copy beach best", "copyImage beach --to best"),
             ("clock", "getOrSet"),
             ("list *.jpg", "getImages *.jpg"),
             ("list members", "members"),

@@ -77,7 +77,10 @@ impl HelpPages {
             ALL_TOPIC => Some(self.all_groups()),
             FLAGS_TOPIC => Some(self.shared_flags()),
             SELECTING_TOPIC => Some(self.selecting_flags()),
-            name => self.group(name).or_else(|| self.command(words)),
+            name => {
+                let in_plural = || self.command(&[format!("{name}s")]);
+                self.group(name).or_else(|| self.command(words)).or_else(in_plural)
+            }
         };
         page.ok_or_else(|| crate::cli::usage::unknown_command(first, self.layout.spelling))
     }

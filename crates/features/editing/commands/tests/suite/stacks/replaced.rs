@@ -266,6 +266,10 @@ fn a_look_at_zero_percent_takes_the_look_off_and_stores_no_copy_of_an_original()
 
     run(&home, "undo");
     assert_eq!(recipe_of(&home, "b.bmp"), "look:classic");
+    for wish in ["none", "off"] {
+        let refusal = home.run(&["filter", "b", wish], "").err;
+        assert!(refusal.contains("set-top") && refusal.contains("b.bmp"), "{refusal}");
+    }
     assert!(home.ok(&["filter", "b.bmp", "classic 0%", "--show"]).contains("shows the original of b.bmp"));
     assert_eq!(recipes(&home), ["crop:1,0,3,2+look:classic"]);
 }
