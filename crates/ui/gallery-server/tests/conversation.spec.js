@@ -10,7 +10,7 @@ async function comment(page, text) {
   await press(page, "Send");
 }
 
-test("a guest reads a member's answer, and no other comment @phone", async ({ page, open, newPage, newAlbum, alice, bob }) => {
+test("a guest reads a member's answer, and no other comment", async ({ page, open, newPage, newAlbum, alice, bob }) => {
   const album = await newAlbum({ name: "Party", photos: 1, members: { bob: "contributor" } });
   const link = await album.run(alice, "--no-lan", "guest-link", "--comment", "--add");
   await open(bob, `#/album/${album.id}`);
@@ -40,8 +40,6 @@ test("a guest reads a member's answer, and no other comment @phone", async ({ pa
 
   const [{ name }] = (await album.run(alice, "get-images")).images;
   await expect.poll(async () => (await album.run(alice, "comments", name)).comments).toHaveLength(4);
-  // The page looks again when it comes into sight.
-  await guest.evaluate(() => document.dispatchEvent(new Event("visibilitychange")));
   await expect(guest.locator(".viewer-comments li")).toHaveText([/Anna.*Where is this/, /bob Member.*At the lake/]);
   await shot(guest, "guest-reads-answer");
 

@@ -1,5 +1,5 @@
 // The page about safety: a copy on a drive, backups, and photos that only a backup has.
-import { existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync } from "node:fs";
+import { existsSync, mkdirSync, mkdtempSync, readFileSync, readdirSync, rmSync, statSync, writeFileSync } from "node:fs";
 import { basename, join } from "node:path";
 
 import { checkAccessible, expect, makePhotos, newFolder, shot, test as base } from "./harness/index.js";
@@ -126,4 +126,27 @@ test("a backup on a drive makes photos safe, and gives back one that this comput
   await shot(page, "safety-missing");
   await press(page, "Back up now");
   await expect(verdict(page)).toHaveText("2 files: all on a computer and in a backup");
+});
+
+test("damage in one album's vault is repaired in all albums of that place", async ({ page, open, owner, drive }) => {
+  await owner.run("add-vault", drive, "--all-albums");
+  await open(owner, "#/safety");
+  await expect(verdict(page)).toContainText("in a vault");
+  await shot(page, "safety-with-vault");
+  await page.getByRole("link", { name: /^Manage/ }).click();
+
+  const packs = readdirSync(drive).map((name) => join(drive, name, "packs")).filter((folder) => existsSync(folder));
+  expect(packs).toHaveLength(2);
+  const check = page.getByRole("button", { name: "Check", exact: true });
+
+  // Files of the right length pass every listing, so only a check finds these.
+  const files = packs.flatMap((folder) => readdirSync(folder, { recursive: true }).map((name) => join(folder, name)));
+  for (const file of files.filter((path) => statSync(path).isFile())) writeFileSync(file, Buffer.alloc(statSync(file).size));
+  await check.click();
+  await expect(page.locator(".vault-findings")).toHaveText([/sent again/, /in the album (Garden|Summer).*sent again/]);
+  await page.keyboard.press("Escape");
+
+  for (const folder of packs) rmSync(folder, { recursive: true });
+  await check.click();
+  await expect.poll(() => packs.map((folder) => existsSync(folder))).toEqual([true, true]);
 });

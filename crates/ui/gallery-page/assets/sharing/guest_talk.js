@@ -1,6 +1,6 @@
 // A guest's comments and heart, and the members' answers, in the viewer.
 
-import { button, fill, h } from "../core/dom.js";
+import { button, fill, fillList, h } from "../core/dom.js";
 import { keepDraft } from "../core/drafts.js";
 import { showError } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
@@ -13,6 +13,7 @@ import { ago, listed } from "../core/text.js";
 
 /** As in `guest_talk.rs`. */
 const [NAME_CHARS_MAX, TEXT_CHARS_MAX] = [24, 400];
+const LOOK_AGAIN_MS = 10_000;
 
 const browser = recall("guest") ?? crypto.getRandomValues(new Uint32Array(4)).join("-");
 let name = recall("guest-name");
@@ -35,8 +36,9 @@ export async function askName(isPublished) {
 /**
  * Stands in the place of the members' comments.
  * @param {import("../viewer/talk.js").Subject} subject
+ * @param {AbortSignal} signal Aborts when the photo is left.
  */
-export function guestTalkSection(subject) {
+export function guestTalkSection(subject, signal) {
   const route = /** @type {const} */ (`api/talk/${subject.image().hash}`);
   const [hearts, list] = [h("p", { class: "grows", dir: "auto" }), h("ol", { class: "viewer-comments" })];
   const input = h("input", { class: "grows", "aria-label": t("Write a comment"), placeholder: t("Write a comment"), maxlength: TEXT_CHARS_MAX, dir: "auto" });
@@ -85,8 +87,13 @@ export function guestTalkSection(subject) {
     heart.classList.toggle("primary", Boolean(ownHeart));
     rename.hidden = !name;
     fill(hearts, given.length > 0 && `♥ ${listed(given.map((line) => line.name))}`);
-    fill(list, lines.filter(({ text }) => text).map(item));
+    fillList(list, lines.filter(({ text }) => text), item);
   }
+
+  // A guest gets no news, and may be waiting for an answer.
+  const look = () => document.hidden || ask();
+  const timer = setInterval(look, LOOK_AGAIN_MS);
+  signal.addEventListener("abort", () => clearInterval(timer));
 
   draw([]);
   const form = h("form", { class: "viewer-reply", on: { submit: send } }, input, button({ label: t("Send"), icon: "send", kind: "primary", iconOnly: true, submits: true }));

@@ -76,8 +76,9 @@ export class Panel {
     this.#sections = [];
     this.#wantsComments = this.#hasDetails = false;
     if (subject) {
-      const [caption, comments] = [captionSection(subject), (subject.me.may_comment ? guestTalkSection : conversations)(subject)];
       const { signal } = this.#visit;
+      const caption = captionSection(subject);
+      const comments = subject.me.may_comment ? guestTalkSection(subject, signal) : conversations(subject);
       signal.addEventListener("abort", caption.save);
       this.#commentField = comments.field;
       const overruled = overruledSection(subject);
