@@ -78,6 +78,8 @@ pub enum Doubt {
     RemovedApart { photo: String, album: String },
     /// This other album has the photo. The user may mean a removal from there that has not arrived, or is undone already.
     StillElsewhere { photo: String, album: String },
+    /// The user has followed this heir to the album, and has heard since that the heir was removed from the old one.
+    RemovedHeir { user: String, album: String },
 }
 
 /// A [`Reveals`] whose function has been given its request, so that all requests can be treated alike.

@@ -2,9 +2,10 @@
 
 use crdt::story::GoneView;
 
-use super::AlbumChoice;
+use super::{AlbumChoice, Way};
 use crate::arrivals::Arrival;
 use crate::command::asking::require_yes_to;
+use crate::common::heirs;
 use crate::entrances::{Feed, upload_audience_text};
 use crate::prelude::*;
 use crate::reveals::Doubt;
@@ -56,11 +57,35 @@ fn line_of(doubt: &Doubt, target: &str) -> String {
         Doubt::StillElsewhere { photo, album } => {
             format!("{} is still in {}, and would return to {target}\n", cut(photo), cut(album))
         }
+        Doubt::RemovedHeir { user, .. } => {
+            format!("{} was removed from the album that {target} continues, and would get this\n", cut(user))
+        }
         Doubt::RemovedApart { photo, album } => format!(
             "{} would return to {target}, although another command has removed it from {}\n",
             cut(photo),
             cut(album)
         ),
+    }
+}
+
+/// Names an heir who would get the photos although they were removed from the old album. Fails with `busy` for a feed, whose files wait.
+pub(super) fn about_heir(node: &Snapshot, id: AlbumId, way: &Way) -> Result<Option<Doubt>> {
+    let album = album_here(node, id)?;
+    let removed = heirs::unconfirmed(node, album).into_iter().find(|(heir, old)| old.is_former_member(heir));
+    let Some((heir, _)) = removed else { return Ok(None) };
+    let user = node.name_of(&heir);
+
+    match way {
+        Way::Files { .. } | Way::Copy { .. } | Way::Unchanged(_) => {
+            Ok(Some(Doubt::RemovedHeir { user, album: album.name().to_owned() }))
+        }
+        Way::Feed(..) => {
+            let message =
+                format!("new files wait, since {user} was removed from the old album and would get them");
+            Err(Failure::new(Code::Busy, message, "\0/status tells how to go back, or to stay"))
+        }
+        // A page cannot be asked about its uploads, and shows the warning above the album's photos.
+        Way::Upload | Way::Outsider | Way::Within => Ok(None),
     }
 }
 

@@ -84,6 +84,12 @@ pub async fn admit(node: &Handle, id: AlbumId, way: &Way, arrivals: Vec<Arrival>
         doubts
             .extend(node.read_snapshot(move |node| doubts::about_album(node, id, choice, &arrivals)).await??);
     }
+
+    // 5. An heir who was removed. An undo that brings no file back gives them nothing.
+    if !(arrivals.is_empty() && matches!(way, Way::Unchanged(_))) {
+        let way = way.clone();
+        doubts.extend(node.with(move |node| doubts::about_heir(node, id, &way)).await??);
+    }
     Box::pin(doubts::require_yes(node, id, doubts)).await?;
 
     let entering =

@@ -6,6 +6,7 @@ pub mod codes;
 pub mod covering;
 pub mod export_ledger;
 pub mod further_copies;
+pub mod heirs;
 pub mod held_work;
 pub mod holders;
 pub mod named;

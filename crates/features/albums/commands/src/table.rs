@@ -11,7 +11,7 @@ pub static FEATURE: FeatureEntry = FeatureEntry {
     in_node: &[
         |_, _| {
             Arc::new(StoredValues(&[
-                &crate::albums::heir_warning::STAYING,
+                &commands_core::common::heirs::STAYING,
                 &crate::albums::succession_notes::NAMED_MEMBERS,
                 &crate::copying::undoing::MOVES,
                 &crate::images::export_tree::memory::MEMORIES,

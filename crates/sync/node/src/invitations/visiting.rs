@@ -128,10 +128,10 @@ async fn code_not_found_failure(handle: &Handle, number: u32, began: Instant) ->
     }
     Failure::new(
         Code::NotFound,
-        format!("no code with the number {number} is open in your network or across the internet"),
-        "check the number, and ask whether calotype runs on the inviter's computer; a code is used up by one use or one wrong \
-         guess, and after a day",
-    ).because(messages::Reason::UnknownCode { number })
+        format!("no code with the number {number} was found in your network or across the internet"),
+        super::locate::not_found_hint(""),
+    )
+    .because(messages::Reason::UnknownCode { number })
 }
 
 /// Searches in the DHT for an open code with this number. This does not use up a guess.

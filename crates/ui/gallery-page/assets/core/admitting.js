@@ -3,13 +3,14 @@
 import { confirm } from "./dialogs.js";
 import { t } from "./language.js";
 
-/** @typedef {{kind: string, photo: string, album: string}} Doubt */
+/** @typedef {{kind: string, photo: string, album: string, user: string}} Doubt */
 
 /** Most photos that the question names. */
 const NAMED_MAX = 5;
 
 /** @param {Doubt} doubt */
-function sentenceOf({ kind, photo: name, album }) {
+function sentenceOf({ kind, photo: name, album, user: who }) {
+  if (kind === "removed-heir") return t("{who} is no longer a member under the former owner, but gets what you add to {albums}.", { who, albums: album });
   if (kind === "covered") return t("A part of {name} is hidden in {album}. The members would see that part.", { name, album });
   if (kind === "removed-apart") return t("{name} would return to a shared album, and not to {album}.", { name, album });
   return t("{name} may tell where it was taken.", { name });

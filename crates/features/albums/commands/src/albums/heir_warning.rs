@@ -4,18 +4,11 @@
 //! back: the user is warned until they go back or say that they stay.
 
 use crdt::succession::Offer;
-use node::space::{IfUnreadable, Marks, Space};
 
 use super::succession_notes::{leaves_me_out, note, open_offers};
 use super::succession_texts::{SuccessionKind, SuccessionNote};
+use commands_core::common::heirs::{self, STAYING};
 use commands_core::prelude::*;
-
-/// The database's space that has a key for each album and heir with whom the user has chosen to stay.
-pub(crate) const STAYING: Marks<(AlbumId, UserId)> = Space::marks("succession-staying", IfUnreadable::Absent);
-
-fn staying_key(album: &Album, heir: UserId) -> (AlbumId, UserId) {
-    (album.id(), heir)
-}
 
 /// An heir to warn of, who has continued `old`.
 struct Doubt<'a> {
@@ -43,24 +36,9 @@ fn reason_against(node: &Snapshot, old: &Album, heir: UserId) -> Option<Reason> 
     (!has_been_there && !leaves_me_out(node, &offer)).then_some(Reason::AnotherWasNamed(offer))
 }
 
-/// Earlier heirs count too, since one could hand the album on and stay in it.
 fn find<'a>(node: &'a Snapshot, album: &'a Album) -> Option<Doubt<'a>> {
-    album.continues()?;
-
-    let mut successor = album;
-    for id in node.predecessors_of(album.id()) {
-        let old = node.engine.album(&id)?;
-        let heir = successor.owner()?;
-        successor = old;
-
-        let is_fellow_member = node.user() != Some(heir) && album.lists(&heir);
-        let Some(reason) = reason_against(node, old, heir).filter(|_| is_fellow_member) else { continue };
-
-        if !STAYING.has(node.db(), &staying_key(album, heir)) {
-            return Some(Doubt { heir, old, reason });
-        }
-    }
-    None
+    let mut heirs = heirs::unconfirmed(node, album).into_iter();
+    heirs.find_map(|(heir, old)| Some(Doubt { heir, old, reason: reason_against(node, old, heir)? }))
 }
 
 /// The warning about an album that is in use.
@@ -147,7 +125,7 @@ pub async fn stay(node: &Handle, id: AlbumId) -> Result<Option<String>> {
     let read = move |node: &mut Node| {
         let album = node.engine.album(&id)?;
         let heir = find(node, album)?.heir;
-        Some((staying_key(album, heir), warning(node, album)?.text))
+        Some(((id, heir), warning(node, album)?.text))
     };
     let Some((key, text)) = node.with(read).await? else { return Ok(None) };
 

@@ -4,6 +4,7 @@
 //! Effects of `invites`: none.
 
 use ::central::proto::MailboxState;
+use engine::role_needed_to_give;
 use node::invitations::{own_codes, seats};
 
 use commands_core::common::codes::expiry_text;
@@ -74,7 +75,14 @@ impl Command for Invites {
         let build_reply = move |node: &mut Node| {
             let entries = fresh_codes.unwrap_or_else(|| own_codes::all(node)).into_iter().map(|own_code| {
                 let album = node.engine.album(&own_code.album);
-                let state = own_code.state_now();
+                // The central does not know that the user may no longer give this role.
+                let admits_nobody =
+                    album.is_some_and(|album| node.my_role(album) < role_needed_to_give(own_code.role));
+                let state = if own_code.is_open() && admits_nobody {
+                    MailboxState::Closed
+                } else {
+                    own_code.state_now()
+                };
                 let users = album
                     .map(|album| seats::joined_users(album, &own_code.id, own_code.uses))
                     .unwrap_or_default();

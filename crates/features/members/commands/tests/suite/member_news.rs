@@ -430,6 +430,11 @@ fn the_code_of_a_curator_admits_nobody_where_his_demotion_has_been_heard() {
     let joined = world.home("dave").run(&join, "");
     assert_ne!(joined.code, 0, "{joined:?}");
     assert!(!carol.ok(&["members"]).contains("dave"));
+
+    let _bob = bob.up(&[]);
+    wait_for("the end of his code", || {
+        (bob.json(&["invites"])["invites"][0]["state"] == "closed").then_some(())
+    });
 }
 
 #[test]

@@ -7,6 +7,7 @@ use std::net::SocketAddr;
 
 use net::DialError;
 use node::access::refused::RefusedFrom;
+use node::custody::was_removed_from;
 use node::health::diagnose::{Contact, Member};
 use tokio::task::JoinSet;
 use tokio::time::{Instant, timeout_at};
@@ -29,18 +30,32 @@ pub(super) struct MemberRoute {
 /// as [`ADDRESSES_TRIED_MAX`] leaves some members out: then the diagnosis has no finding about them.
 const TO_BE_TRIED: Contact = Contact::DialsFailed(Vec::new());
 
-/// The members of all albums here but this user, with what is known of their devices.
+/// The members with whom this user shares an album here, with what is known of their devices.
 pub(super) fn member_routes(node: &mut Node) -> Vec<MemberRoute> {
     let me = node.user();
-    let users: BTreeSet<UserId> = node
-        .engine
-        .albums()
-        .flat_map(|album| album.members())
-        .filter(|member| member.is_listed() && Some(member.user) != me)
-        .map(|member| member.user)
-        .collect();
+    let mut users = BTreeSet::new();
+    for album in node.engine.albums().filter(|album| !was_removed_from(node, album)) {
+        let absent = owners_left_behind(node, album);
+        users.extend(
+            album.listed_users().into_iter().filter(|user| Some(*user) != me && !absent.contains(user)),
+        );
+    }
     let refusals = node.refused_from();
     users.into_iter().map(|user| route_to(node, user, &refusals)).collect()
+}
+
+/// The former owners who have not followed the heir. An album is usually taken over because they are gone.
+fn owners_left_behind(node: &Snapshot, album: &Album) -> Vec<UserId> {
+    let owner_if_behind = |old: &Album| {
+        let owner = old.owner().filter(|owner| Some(*owner) != album.owner())?;
+        let has_stayed = old.followers().get(&owner).is_none_or(|followed| *followed == old.id());
+        has_stayed.then_some(owner)
+    };
+    node.engine
+        .forerunners(album.id())
+        .filter_map(|id| node.engine.album(&id))
+        .filter_map(owner_if_behind)
+        .collect()
 }
 
 /// `refusals` counts, for each device, the messages from it that this node has refused.

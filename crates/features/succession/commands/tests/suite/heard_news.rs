@@ -353,3 +353,18 @@ fn the_link_of_a_curator_reads_nothing_new_where_his_demotion_has_been_heard() {
     assert_stays_out(&world, "dave", "lake.bmp", 2);
     assert_eq!(dave.names(), ["wood.bmp"]);
 }
+
+#[test]
+fn doctor_asks_neither_for_an_owner_who_is_gone_nor_for_those_who_have_removed_the_user() {
+    let world = World::new();
+    let users = ["alice", "bob", "carol"];
+    let mut peers = world.trip(&users);
+    let [alice, bob, carol] = users.map(|user| world.home(user));
+    alice.ok(&["remove-user", "carol", "--yes"]);
+    world.sync(&users[..2]);
+    wait_for("the news", || (!carol.run(&["doctor"], "").out.contains("bob")).then_some(()));
+
+    end_all(vec![peers.remove(0)]);
+    bob.ok(&["continue-album", "--yes"]);
+    assert!(!bob.run(&["doctor"], "").out.contains("ask alice"));
+}

@@ -427,13 +427,19 @@ fn followers_who_hear_of_the_heirs_removal_are_warned_until_they_choose() {
     wait_for_note(&bob, WARNING);
     wait_for_note(&carol, WARNING);
     world.image("a.bmp", 1);
-    for command in [&["enter-album", "trip", "--yes"][..], &["list"], &["add-image", "a.bmp"]] {
+    let asked = carol.run(&["add-image", "a.bmp"], "");
+    assert!(asked.code != 0 && (asked.out + &asked.err).contains("dave was removed"));
+    assert!(carol.names().is_empty());
+
+    for command in [&["enter-album", "trip", "--yes"][..], &["list"], &["add-image", "a.bmp", "--yes"]] {
         let run = carol.run(command, "");
         assert!(run.code == 0 && run.err.contains(WARNING), "{run:?}");
     }
 
     carol.ok(&["enter-album", "trip@alice", "--yes"]);
     wait_for_names(&alice, &["a.bmp"]);
+    let held = alice.ok(&["held"]);
+    assert!(!held.contains("chat"), "{held}");
     assert!(bob.run(&["enter-album", "trip@dave", "--yes"], "").err.contains("you stay"));
 
     for (follower, owner) in [(&carol, "alice"), (&bob, "dave")] {

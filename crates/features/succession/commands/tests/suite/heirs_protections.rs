@@ -108,8 +108,8 @@ fn each_command_that_gives_something_to_a_removed_heir_warns() {
     assert!(!bob.run(&["add-image", "a.bmp", "b.bmp"], "").err.contains("dave"));
 
     for command in [
-        &["copy-image", "a.bmp", "--to", "trip"][..],
-        &["move-image", "b.bmp", "--to", "trip"],
+        &["copy-image", "a.bmp", "--to", "trip", "--yes"][..],
+        &["move-image", "b.bmp", "--to", "trip", "--yes"],
         &["caption", "a.bmp", "private", "--album", "trip"],
     ] {
         let run = bob.run(command, "");

@@ -217,21 +217,36 @@ fn check_kind(kind: MailboxKind, wanted: MailboxKind) -> Result<(), Failure> {
     Err(Failure::new(Code::Usage, message, hint))
 }
 
+/// A search cannot tell a code that has ended from one whose computer is off. `more` goes before the last sentence.
+pub(super) fn not_found_hint(more: &str) -> String {
+    format!(
+        "ask whether calotype runs on the inviter's computer, and check the number: a code ends after one use, one wrong guess or a day.\
+         {more} A link through a vault needs no connection: ask them to type {}\0/invite --link",
+        messages::ELSEWHERE
+    )
+}
+
 /// `searched` tells the user where the code was searched for, and `is_named` says whether they named that central.
 fn code_not_open_failure(number: u32, searched: &str, is_named: bool) -> Failure {
     let hint = match is_named {
-        true => "check the number, or ask for a new code: each ends after one use, one wrong guess or a day",
-        false => {
-            "check the number: a code ends after one use, one wrong guess or a day. In a VPN, ask for the CODE@HOST:PORT that `invite -v` prints"
-        }
+        true => "check the number, or ask for a new code: each ends after one use, one wrong guess or a day"
+            .to_owned(),
+        false => not_found_hint(" In a VPN, ask for the CODE@HOST:PORT that `invite -v` prints."),
     };
-    Failure::new(Code::NotFound, format!("no code with the number {number} is open {searched}"), hint)
+    Failure::new(Code::NotFound, format!("no code with the number {number} was found {searched}"), hint)
         .because(messages::Reason::UnknownCode { number })
 }
 
 #[cfg(test)]
 mod tests {
     use super::*;
+
+    #[test]
+    fn a_code_that_is_not_found_may_only_have_its_computer_off() {
+        let Failure { message, hint, .. } = code_not_open_failure(1440, "here", false);
+        assert_eq!(message, "no code with the number 1440 was found here");
+        assert!(hint.contains("whether calotype runs") && hint.contains("--link"), "{hint}");
+    }
 
     fn central(last_byte: u8, pin: u8) -> CentralWithCode {
         let address = ([10, 0, 0, last_byte], 7440).into();

@@ -381,21 +381,23 @@ impl Held {
         let mut reader = HistoryReader::new(node, album);
         let entry = |command: &HeldCommand| {
             let state = if dropped.contains(&command.id) { "dropped" } else { "held" };
+            let notes = count_succession_notes(album, command);
+            let about = if notes > 0 { "it is about a change of owner; " } else { "" };
             HeldEntry {
                 id: command.id.hex(),
                 user: reader.name(&command.user),
                 user_id: command.user.into(),
                 device: command.device.hex(),
                 at: command.at.map(rfc3339),
-                why: reader.reason(&command.user, command.reason),
+                why: format!("{about}{}", reader.reason(&command.user, command.reason)),
                 accept: role_to_accept(album, command).map(|role| role.to_string()),
                 state: state.into(),
                 images: command.sums.images,
                 ratings: command.sums.ratings,
-                chat: command.sums.chat,
+                chat: command.sums.chat.saturating_sub(notes),
                 removals: command.sums.removals,
                 members: command.sums.members,
-                other: command.sums.other,
+                other: command.sums.other + notes,
                 names: command.names.clone(),
             }
         };
@@ -413,6 +415,21 @@ impl Held {
             lost_invitations: Vec::new(),
         }
     }
+}
+
+/// How many of a command's facts are about a succession. They are stored as chat, although nobody has said them.
+fn count_succession_notes(album: &Album, command: &HeldCommand) -> u64 {
+    if command.sums.chat == 0 || !album.knows_succession() {
+        return 0;
+    }
+
+    let mut changes = album.held_changes(command);
+    changes.retain(|change| match &change.fact {
+        _ if change.is_removal => false,
+        Fact::Opaque { kind } => kind == "chat",
+        _ => album.heir_in_line(&change.id).is_some(),
+    });
+    changes.len() as u64
 }
 
 /// `None` if nobody can accept the command.

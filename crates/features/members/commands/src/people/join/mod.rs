@@ -331,6 +331,7 @@ async fn find_code(
     deadline: Instant,
     progress_sender: &ProgressSender,
 ) -> Result<Option<CodeHost>> {
+    report_waiting(progress_sender, &format!("looking for the computer that has the code {number}"));
     let is_central_named = central.is_some();
     let not_found = match visiting::find_code_host(node, number, central, CENTRAL_WAIT).await {
         Err(failure) if failure.code == Code::NotFound && !is_central_named => failure,
