@@ -210,7 +210,7 @@ test("an album is published from Share, shows among its members, and is ended", 
   await checkAccessible(page);
   await shot(page, "publish-form");
   await form.getByRole("button", { name: "Publish" }).click();
-  const shown = page.getByRole("dialog", { name: "Send them this link" });
+  const shown = page.getByRole("dialog", { name: "Link for Grandma" });
   await expect(shown).toContainText("The link does not work yet");
   expect(await linkOfCode(shown)).toBe((await album.run(alice, "published")).links[0].url);
   await shown.getByRole("button", { name: "Done" }).click();

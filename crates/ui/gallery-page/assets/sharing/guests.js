@@ -40,7 +40,7 @@ function showLink(link, options) {
 
 /** @param {import("./share.js").Shared} shared */
 export async function shareWithGuests({ api, me, images }) {
-  const existing = !images && (await api.get("api/guest-links")).links.findLast(({ chosen }) => !chosen);
+  const existing = !images && (await api.get("api/guest-links")).links.filter(({ chosen }) => !chosen).at(-1);
   if (existing && !(await showLink(existing, { isOffer: true }))) return;
 
   const link = await formDialog({

@@ -18,7 +18,7 @@ const OPTIONAL = { required: false };
 /** @param {Shared} shared */
 export async function publish(shared) {
   const { api, images } = shared;
-  const existing = !images && (await api.run("published")).links.findLast((link) => !link.is_selection && link.state !== "ending");
+  const existing = !images && (await api.run("published")).links.filter((link) => !link.is_selection && link.state !== "ending").at(-1);
   if (existing && !(await showLink(existing, { isOffer: true }))) return;
 
   const loadSpace = () => api.run("web-space", {}, images);
