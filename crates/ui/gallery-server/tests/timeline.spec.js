@@ -221,7 +221,7 @@ test("nothing cuts or covers a count, a year, a label or a button, and no messag
   await expectWhole(page.locator(".viewer-title h2"));
   await press(page, "Details");
   await press(page, "Rename");
-  consoleErrors.allow(/status of 413/);
+  consoleErrors.allow(/status of 422 .*api\/command/);
   await page.getByRole("textbox", { name: "Name", exact: true }).fill(`${"海".repeat(90)}.jpg`);
   await page.keyboard.press("Enter");
   await expect(page.getByText("This text is too long")).toBeVisible();

@@ -51,20 +51,24 @@ export function hideTool(session) {
   bounds.style.setProperty("--ratio", String(photo.width / photo.height));
   const area = h("div", { class: "crop-area hide-area", tabindex: 0 }, bounds);
 
-  let stroke = { earlierBoxes: draft.boxes, gesture: "", pointerId: 0 };
+  let stroke = { earlierBoxes: draft.boxes, gesture: "", isPinch: false };
   /** @param {PointerEvent} down */
   const onPointerDown = (down) => {
     if (down.isPrimary) {
-      stroke = { earlierBoxes: draft.boxes, gesture: `draw-${down.timeStamp}`, pointerId: down.pointerId };
+      stroke = { earlierBoxes: draft.boxes, gesture: `draw-${down.timeStamp}`, isPinch: false };
       return;
     }
     // A second finger means zooming, so what the first has drawn or moved was not meant.
     down.stopPropagation();
-    const held = [...area.querySelectorAll("*")].find((element) => element.hasPointerCapture(stroke.pointerId));
-    held?.releasePointerCapture(stroke.pointerId);
-    if (held) setBoxes(draft, stroke.earlierBoxes, stroke.gesture);
+    if (!stroke.gesture) return;
+    stroke.isPinch = true;
+    setBoxes(draft, stroke.earlierBoxes, stroke.gesture);
   };
   area.addEventListener("pointerdown", onPointerDown, { capture: true });
+  area.addEventListener("pointermove", (move) => stroke.isPinch && move.stopPropagation(), { capture: true });
+  // A finger that rests outside the photo makes the next one a second finger too, and that must not take an earlier box back.
+  area.addEventListener("pointerup", ({ isPrimary }) => isPrimary && (stroke.gesture = ""));
+  area.addEventListener("pointercancel", ({ isPrimary }) => isPrimary && (stroke.gesture = ""));
   listenToDrags(surface, (box) => setBoxes(draft, [...stroke.earlierBoxes, stepFor(photo, box)], stroke.gesture));
 
   const addInTheMiddle = () => {

@@ -78,7 +78,6 @@ test("edits that conflict are marked in the open viewer, and chosen by their pic
   await shot(page, "viewer-conflict");
 
   await rivalOf("bob").getByRole("button", { name: "Use this" }).click();
-  await page.getByRole("button", { name: "Show it anyway" }).click();
   await expect(details.locator("figure")).toHaveCount(0);
   await expect(frame.locator("img").first()).toHaveAttribute("src", new RegExp(edits.bob));
   await control("Close the details").click();
