@@ -175,6 +175,11 @@ test("a follower hears that the heir was removed, and goes back @desktop", async
   await expect(warning).toBeVisible();
   await shot(page, "succession-heir-removed");
 
+  const add = page.getByRole("button", { name: "Add", exact: true });
+  const [chooser] = await Promise.all([page.waitForEvent("filechooser"), add.click()]);
+  await chooser.setFiles(await makePhotos(1));
+  await expect(page.getByRole("region", { name: "Upload" })).toContainText(`${heir.name} was removed from the old album`);
+
   await page.getByRole("button", { name: "Go back" }).click();
   await shot(page, "succession-going-back");
   await page.getByRole("dialog").getByRole("button", { name: "Go back" }).click();

@@ -68,10 +68,11 @@ fn line_of(doubt: &Doubt, target: &str) -> String {
     }
 }
 
-/// Names an heir who would get the photos although they were removed from the old album. Fails with `busy` for a feed, whose files wait.
+/// Names an heir who would get the photos although they were removed from the old album. Fails where nobody can be asked.
 pub(super) fn about_heir(node: &Snapshot, id: AlbumId, way: &Way) -> Result<Option<Doubt>> {
     let album = album_here(node, id)?;
-    let removed = heirs::unconfirmed(node, album).into_iter().find(|(heir, old)| old.is_former_member(heir));
+    let removed =
+        heirs::unconfirmed(node, album).into_iter().find(|(heir, old)| heirs::was_removed(node, old, heir));
     let Some((heir, _)) = removed else { return Ok(None) };
     let user = node.name_of(&heir);
 
@@ -79,13 +80,19 @@ pub(super) fn about_heir(node: &Snapshot, id: AlbumId, way: &Way) -> Result<Opti
         Way::Files { .. } | Way::Copy { .. } | Way::Unchanged(_) => {
             Ok(Some(Doubt::RemovedHeir { user, album: album.name().to_owned() }))
         }
+        // Nobody is there who could be asked.
         Way::Feed(..) => {
             let message =
                 format!("new files wait, since {user} was removed from the old album and would get them");
             Err(Failure::new(Code::Busy, message, "\0/status tells how to go back, or to stay"))
         }
-        // A page cannot be asked about its uploads, and shows the warning above the album's photos.
-        Way::Upload | Way::Outsider | Way::Within => Ok(None),
+        Way::Upload => {
+            let message = format!("{user} was removed from the old album, and would get these files");
+            Err(Failure::new(Code::Denied, message, "\0/status tells how to go back, or to stay"))
+        }
+        // An outsider learns nothing about the members.
+        Way::Outsider => Err(Failure::new(Code::Busy, "the album takes no files now", "try again later")),
+        Way::Within => Ok(None),
     }
 }
 

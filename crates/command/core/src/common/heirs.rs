@@ -27,3 +27,8 @@ pub fn unconfirmed<'a>(node: &'a Snapshot, album: &'a Album) -> Vec<(UserId, &'a
     }
     heirs
 }
+
+/// Whether this computer has heard that the heir was removed from the old album, even if its copy does not have that yet.
+pub fn was_removed(node: &Snapshot, old: &Album, heir: &UserId) -> bool {
+    old.is_former_member(heir) || node.engine.members(old).is_removed_by_news(heir)
+}

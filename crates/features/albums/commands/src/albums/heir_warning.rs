@@ -24,7 +24,7 @@ enum Reason {
 }
 
 fn reason_against(node: &Snapshot, old: &Album, heir: UserId) -> Option<Reason> {
-    if old.is_former_member(&heir) {
+    if heirs::was_removed(node, old, &heir) {
         return Some(Reason::Removed);
     }
 
