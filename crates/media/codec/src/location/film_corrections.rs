@@ -70,10 +70,12 @@ impl FilmCorrections {
         let index = boxes_in(film, 0..film.size()).find(|part| part.kind == *b"moov" && part.is_whole)?;
         changes.overwrite(self.header_fills(film, index.body.clone())?);
 
+        // A new date needs a new index even without a note, since readers would prefer the blanked old date to the headers.
         // The index of a film in fragments has to stay in front. Its date is then only that in its headers.
         let notes = self.notes(hides_zone);
         let is_in_fragments = find_in(film, index.body.clone(), b"mvex").is_some();
-        if notes.is_empty() || (is_in_fragments && self.place.is_none()) {
+        let keeps_index = notes.is_empty() && self.taken.is_none();
+        if keeps_index || (is_in_fragments && self.place.is_none()) {
             return Some(CorrectedFilm { changes, new_end: None });
         }
 
