@@ -225,8 +225,11 @@ impl<'a> Shelf<'a> {
         }
         match (unknown.len() == self.albums.len(), unknown.pop()) {
             (true, Some(failure)) => {
-                // Without the flag the offered list would need an entered album, and would show only that.
-                let hint = failure.hint.replace("\0/getImages lists", "\0/getImages --all-albums lists");
+                // As they stand, the offered lists would need an entered album, and would show only that.
+                let hint = failure
+                    .hint
+                    .replace("\0/getImages lists", "\0/getImages --all-albums lists")
+                    .replace("\0/members lists them", "\0/members --album NAME lists those of an album");
                 Err(Failure {
                     message: format!("{}, nor in another album", failure.message),
                     hint,
