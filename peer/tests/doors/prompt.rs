@@ -231,7 +231,8 @@ fn the_one_line_that_was_meant_stands_in_the_input() {
     alice.does("/bye\r/list", "not run: /list");
 
     // These need no second Enter.
-    alice.does("/create lakes", "created lakes");
+    alice.types("/create lakes\r");
+    alice.above("created lakes");
     alice.does("/enter trip", "taken as /enterAlbum trip");
     alice.types("/q\r");
     assert_eq!(alice.ends(), 0);

@@ -29,6 +29,7 @@
 //! | listing images | `images`: `view`; `strip_gps` |
 //! | files that belong together; their order by date | [`stacks`]; [`timeline`] |
 //! | a photo that several albums have | [`photos`] |
+//! | what guests are called, and which comments answer them | [`guests`] |
 //! | images made with filters | `verify`; [`together`](mod@crate::together) and [`stage`](mod@crate::stage) make them with others |
 //! | what `/doctor` and `/net` report; how background jobs are doing; homes on one computer | `health`: `diagnose`; `jobs`; `computers` |
 //! | small types and functions that many folders need | `common` |
@@ -41,7 +42,7 @@
 //!
 //! | floor | folders |
 //! |---|---|
-//! | basics | `ids`, `space`, `common`, `strip_gps`, `config`, `stacks`, `timeline`, `photos`, `news`, `health`, `overruled`, `carried` |
+//! | basics | `ids`, `space`, `common`, `strip_gps`, `config`, `stacks`, `timeline`, `photos`, `guests`, `news`, `health`, `overruled`, `carried` |
 //! | the user and the disk | `access`, `account`, `household`, `storage`, `file_check` |
 //! | albums and their files | `verify`, `custody`, `keep`, `albums`, `images` |
 //! | other members | `discovery`, `swarm`, `stage`, `together`, `succession`, `invitations` |
@@ -69,6 +70,7 @@ pub mod custody;
 pub mod discovery;
 pub mod feature;
 pub mod file_check;
+pub mod guests;
 pub mod health;
 pub mod household;
 pub mod ids;

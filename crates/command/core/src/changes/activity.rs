@@ -126,7 +126,7 @@ impl Activity {
                 continue;
             }
 
-            let author = guest.map_or_else(|| node.name_of(&user), node::images::view::guest_name);
+            let author = guest.map_or_else(|| node.name_of(&user), node::guests::guest_name);
             if let Fact::Image(image) = &element.fact {
                 added.entry(author.clone()).or_default().push(image.hash);
             }

@@ -68,7 +68,7 @@ impl<'a> HistoryReader<'a> {
         LogEntry {
             id: command.id.hex(),
             user: self.name(&command.user),
-            guest: self.album.guest_in(command).map(node::images::view::guest_name),
+            guest: self.album.guest_in(command).map(node::guests::guest_name),
             device: command.device.hex(),
             lamport: command.lamport,
             at: self.stated_time(&command.id, command.at),

@@ -40,8 +40,8 @@ impl Warnings {
         notes.extend(self.tie.iter().map(Tie::line));
         notes.extend(self.emptied_by.iter().map(|flag| format!("{}\n", emptied_text(flag))));
         if let Some(count) = self.ungrouped {
-            let images = human::count(count, "image", "images");
-            notes += &format!("--per has left out {images} whose date is missing or too rough\n");
+            let files = human::files(count);
+            notes += &format!("--per has left out {files} whose date is missing or too rough\n");
         }
         notes.extend(self.still_shown.iter().map(StillShown::line));
         notes.extend(self.audience_changes.iter().map(AudienceChange::notes));

@@ -9,6 +9,7 @@
 
 mod agreement;
 pub mod announcements;
+pub mod answering;
 mod audience;
 mod audience_change;
 pub mod away;

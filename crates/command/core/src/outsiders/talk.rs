@@ -2,10 +2,9 @@
 
 use crdt::note::{Field, Guest, Note, NoteView};
 use node::account::called::NamesToShow;
-use node::images::view::{answer_note, answered_link};
+use node::guests::answered_link;
 
 use crate::arguments::note_texts::checked_words;
-use crate::entrances::AlbumAudience;
 use crate::prelude::*;
 
 /// The text of the comment that is a heart.
@@ -129,23 +128,8 @@ impl Speaker {
     }
 }
 
-/// The notes of a member's comment that the guests of a link read too.
-pub fn answer(node: &Snapshot, album: &Album, file: BlobHash, link: &str, text: &str) -> Result<Vec<Note>> {
-    // Who may only look at an album may not show anything to outsiders.
-    rights::require_role(node, album, Role::Contributor)?;
-
-    let links = AlbumAudience::of(node, album).links;
-    if !links.iter().any(|known| known.id == link && known.is_guest_link && !known.is_ending) {
-        let why = "that guest link has ended, so its guests would not read this";
-        return Err(Failure::new(Code::NotFound, why, "write to the members instead"));
-    }
-
-    let at = unused_time(album, file, clock_ms());
-    Ok(vec![Note::of_file(file, Field::Comment, Some(text.to_owned()), at), answer_note(file, at, link)])
-}
-
 /// Now, or just after: a comment is tied to its guest by its time.
-fn unused_time(album: &Album, file: BlobHash, now: u64) -> u64 {
+pub(crate) fn unused_time(album: &Album, file: BlobHash, now: u64) -> u64 {
     let taken: BTreeSet<u64> = album.comments(&file).iter().map(|it| it.note.at).collect();
     (now..).find(|at| !taken.contains(at)).unwrap_or_default()
 }

@@ -244,7 +244,7 @@ fn news_of_fact(node: &Snapshot, album: &Album, id: &FactId) -> Option<News> {
             Some(News::ImageAdded {
                 name: album.shown_name(id)?,
                 hash: image.hash.hex(),
-                author: guest.map_or(by, crate::images::view::guest_name),
+                author: guest.map_or(by, crate::guests::guest_name),
                 version_of: image.version.as_ref().map(|version| version.source.hex()),
                 recipe: image.version.as_ref().map(|version| version.recipe.clone()),
                 beneath: false,

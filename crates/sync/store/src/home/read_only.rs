@@ -160,8 +160,10 @@ fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
 }
 
 #[cfg(test)]
-#[cfg(unix)] // On Windows a link needs the developer mode.
 mod tests {
+    // On Windows a link needs the developer mode.
+    #![cfg(unix)]
+
     use std::time::Duration;
 
     use super::*;

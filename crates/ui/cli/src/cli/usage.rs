@@ -62,7 +62,7 @@ pub fn failure_of_line(error: &clap::Error, words: &[String], spelling: Spelling
             return way_to_original(failure.message, words);
         }
         // Only `--per` needs that flag.
-        (ErrorKind::MissingRequiredArgument, _) if failure.message.ends_with("needs --limit N") => {
+        (ErrorKind::MissingRequiredArgument, _) if lacks_only(error, "--limit <N>") => {
             "add --limit 1 to get one image of each group".clone_into(&mut failure.hint);
         }
         // Without the name of an image, people want to open the album.
@@ -88,6 +88,10 @@ fn way_to_original(message: String, words: &[String]) -> Failure {
         }
         _ => Failure::new(Code::Usage, message, "\0/setTop NAME shows the original again"),
     }
+}
+
+fn lacks_only(error: &clap::Error, argument: &str) -> bool {
+    matches!(error.get(ContextKind::InvalidArg), Some(ContextValue::Strings(missing)) if *missing == [argument])
 }
 
 fn is_about(error: &clap::Error, flag: &str) -> bool {

@@ -118,7 +118,7 @@ pub fn details_of(node: &Snapshot, album: &Album, view: &ImageView) -> ImageDeta
         names: album.images_of_blob(&view.image.hash).into_iter().map(|view| view.name).collect(),
         guest: album
             .guest_behind(&view.image.hash, view.image.at, view.added_by)
-            .map(node::images::view::guest_name),
+            .map(node::guests::guest_name),
         is_date_mended: album.noted(&view.image.hash, Field::Taken).is_some(),
     }
 }

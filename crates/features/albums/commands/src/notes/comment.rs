@@ -6,7 +6,7 @@ use crdt::note::Field;
 
 use super::writing::{NotedImages, images_and_text, write_notes};
 use commands_core::arguments::note_texts::checked_words;
-use commands_core::outsiders::talk;
+use commands_core::entrances::answering;
 use commands_core::prelude::*;
 use commands_core::selection::select::SelectFlags;
 
@@ -66,7 +66,7 @@ impl Command for Comment {
             for view in &views {
                 match &to_link {
                     Some(link) => {
-                        plan.add(album, talk::answer(node, album, view.image.hash, link, &comment)?)
+                        plan.add(album, answering::answer(node, album, view.image.hash, link, &comment)?)
                     }
                     None => plan.write(view, "", Some(comment.clone())),
                 }

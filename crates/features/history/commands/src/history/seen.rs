@@ -87,7 +87,7 @@ fn changes_since(node: &Snapshot, album: &crdt::Album, seen_op_count: u64) -> Mi
                 changes.images += 1;
                 changed_entries.insert(element.id);
                 match guest {
-                    Some(guest) => guests.insert(node::images::view::guest_name(guest)),
+                    Some(guest) => guests.insert(node::guests::guest_name(guest)),
                     None => adders.insert(user),
                 };
             }

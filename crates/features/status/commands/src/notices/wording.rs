@@ -41,7 +41,7 @@ impl Arrivals<'_> {
     fn of_others(&self) -> impl Iterator<Item = (String, Element)> {
         self.album.live_images_and_comments_after(self.op_count_before).filter_map(|(user, element)| {
             let author = match self.album.guest_of(&element.fact, user) {
-                Some(guest) => node::images::view::guest_name(guest),
+                Some(guest) => node::guests::guest_name(guest),
                 None if user == self.me => return None,
                 None => (self.name_of)(&user),
             };

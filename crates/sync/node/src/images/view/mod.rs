@@ -2,7 +2,6 @@
 //! this node knows: the name by which the author is shown, whether the bytes are here, and whether the image was checked. Entries
 //! are the JSON of replies. `lookup` finds albums and images by what the user typed.
 
-mod guests;
 mod lookup;
 mod words;
 
@@ -23,7 +22,6 @@ use crate::stacks::StackPlace;
 
 #[doc(inline)]
 pub use crate::custody::Losses;
-pub use guests::{answer_note, answered_link, guest_name};
 pub use lookup::{
     LAST_CHANGED_ALBUM, NO_ALBUM, NamedAlbum, ambiguous_name_failure, image_named, pick_album,
     pick_album_here,

@@ -4,7 +4,8 @@ use crdt::Album;
 use crdt::id::BlobHash;
 use serde::{Deserialize, Deserializer, Serialize};
 
-use super::{ImageEntry, answered_link};
+use super::ImageEntry;
+use crate::guests::answered_link;
 use crate::run::{Snapshot, rfc3339};
 use crate::stacks::PhotoPeople;
 
