@@ -21,7 +21,7 @@ pub fn find_removals(node: &Snapshot, label: Option<&str>, name: &str) -> Result
         let names: Vec<String> = members.map(|user| node.name_of(&user)).collect();
 
         let message = format!("no member {name:?} in any of your albums");
-        let hint = did_you_mean(name, &names, "\0/members lists the members of an album");
+        let hint = did_you_mean(name, &names, "\0/members --album NAME lists the members of an album");
         return Err(Failure::new(Code::NotFound, message, hint));
     };
 
