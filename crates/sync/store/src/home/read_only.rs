@@ -162,48 +162,49 @@ fn copy_all(from: &Path, to: &Path) -> io::Result<()> {
 #[cfg(test)]
 mod tests {
     // On Windows a link needs the developer mode.
-    #![cfg(unix)]
+    #[cfg(unix)]
+    mod with_links {
+        use std::time::Duration;
 
-    use std::time::Duration;
+        use super::super::*;
 
-    use super::*;
-
-    /// Whether a file below this path has these bytes. Follows no link.
-    fn holds(path: &Path, bytes: &[u8]) -> bool {
-        let about = fs::symlink_metadata(path).unwrap();
-        match about.is_dir() {
-            true => fs::read_dir(path).unwrap().any(|entry| holds(&entry.unwrap().path(), bytes)),
-            false => about.is_file() && fs::read(path).unwrap() == bytes,
+        /// Whether a file below this path has these bytes. Follows no link.
+        fn holds(path: &Path, bytes: &[u8]) -> bool {
+            let about = fs::symlink_metadata(path).unwrap();
+            match about.is_dir() {
+                true => fs::read_dir(path).unwrap().any(|entry| holds(&entry.unwrap().path(), bytes)),
+                false => about.is_file() && fs::read(path).unwrap() == bytes,
+            }
         }
-    }
 
-    #[test]
-    fn a_copy_has_no_key_and_goes_once_nobody_reads_through_it() {
-        let (disk, temp) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
-        let (disk, temp) = (disk.path(), temp.path());
-        let real = Home::open(disk, Duration::ZERO).unwrap();
-        real.write_private("account.json", b"key").unwrap();
-        fs::create_dir(disk.join("gallery")).unwrap();
-        fs::write(disk.join("gallery/record.json"), "key").unwrap();
-        fs::write(real.database(), "albums").unwrap();
+        #[test]
+        fn a_copy_has_no_key_and_goes_once_nobody_reads_through_it() {
+            let (disk, temp) = (tempfile::tempdir().unwrap(), tempfile::tempdir().unwrap());
+            let (disk, temp) = (disk.path(), temp.path());
+            let real = Home::open(disk, Duration::ZERO).unwrap();
+            real.write_private("account.json", b"key").unwrap();
+            fs::create_dir(disk.join("gallery")).unwrap();
+            fs::write(disk.join("gallery/record.json"), "key").unwrap();
+            fs::write(real.database(), "albums").unwrap();
 
-        let copy = CopyForReading::of(disk, temp).unwrap();
-        let home = Home::open(&copy.home(), Duration::ZERO).unwrap();
-        assert_eq!(home.read_private("account.json").unwrap().unwrap(), b"key");
-        assert_eq!(home.real_path(), real.path());
-        home.write_private("account.json", b"key").unwrap();
-        drop(home);
+            let copy = CopyForReading::of(disk, temp).unwrap();
+            let home = Home::open(&copy.home(), Duration::ZERO).unwrap();
+            assert_eq!(home.read_private("account.json").unwrap().unwrap(), b"key");
+            assert_eq!(home.real_path(), real.path());
+            home.write_private("account.json", b"key").unwrap();
+            drop(home);
 
-        CopyForReading::remove_leftovers(temp);
-        assert!(holds(temp, b"albums") && !holds(temp, b"key"));
-        assert!(!private::is_open(&folder_of_copies(temp)).unwrap());
+            CopyForReading::remove_leftovers(temp);
+            assert!(holds(temp, b"albums") && !holds(temp, b"key"));
+            assert!(!private::is_open(&folder_of_copies(temp)).unwrap());
 
-        // A kill ends the lock, and leaves the folder.
-        let CopyForReading { _in_use: in_use, folder } = copy;
-        let left = folder.keep();
-        drop(in_use);
-        CopyForReading::remove_leftovers(temp);
-        assert!(!left.exists());
-        assert!(holds(&disk.join("gallery"), b"key") && disk.join("account.json").exists());
+            // A kill ends the lock, and leaves the folder.
+            let CopyForReading { _in_use: in_use, folder } = copy;
+            let left = folder.keep();
+            drop(in_use);
+            CopyForReading::remove_leftovers(temp);
+            assert!(!left.exists());
+            assert!(holds(&disk.join("gallery"), b"key") && disk.join("account.json").exists());
+        }
     }
 }
