@@ -58,8 +58,7 @@ impl Command for DeleteAlbum {
 
         let reply = change_album(call.node, Some(id.into()), AlbumPart::Deleted, plan).await?;
 
-        // If this fails, the links are closed anyway for as long as the album is deleted.
-        let _ = Box::pin(end_links_of(call.node, id, None)).await;
+        Box::pin(end_links_of(call.node, id, None)).await?;
         Ok(ChangedAlbum { only_here, ..reply })
     }
 }

@@ -202,9 +202,12 @@ pub(super) async fn change_role_of(
     };
     let change = node.with(write_change).await??;
     let is_lowered = change.role < change.was;
-    if is_lowered && role < Role::Contributor {
-        // Who has lowered their own role can no longer write this. The role alone then ends their links.
-        let _ = Box::pin(end_links_of(node, id, Some(user))).await;
+
+    // Who has lowered their own role can no longer write this. The role alone then ends their links.
+    let is_own_role = node.with(move |node| node.user() == Some(user)).await?;
+    let mut links_ended = Ok(());
+    if role < Role::Contributor && !is_own_role {
+        links_ended = Box::pin(end_links_of(node, id, Some(user))).await;
     }
     if is_lowered {
         let _ = Box::pin(cancel_closed_links(node, id)).await;
@@ -215,12 +218,13 @@ pub(super) async fn change_role_of(
         membership.unread_vaults = unread_vaults;
     }
     if role > Role::None {
-        return Ok((membership, None));
+        return links_ended.map(|()| (membership, None));
     }
 
     // Peers are told only now, since nobody may learn of an op before it is on the disk.
     let subject = Subject::Member(id, user);
     node.with(move |node| node.begin_receipt(subject)).await?;
+    links_ended?;
     let receipt = ShutOutReceipt::await_answers(node, subject).await?;
 
     // An answer may have told that the user had lost the right to do it.
