@@ -7,8 +7,9 @@ use serde_json::{Value, json};
 
 use testkit::accounts::{recover, words};
 use testkit::heirs::{add, free_the_lake, has_file, owners, wait_for_note, wait_for_owner};
+use testkit::output::Capture as _;
 use testkit::set_ups::{files_in, refused};
-use testkit::{Home, World, bmp, wait_for};
+use testkit::{Home, Up, World, bmp, wait_for};
 
 pub(super) fn wait_for_names(home: &Home<'_>, expected: &[&str]) {
     wait_for(&format!("{expected:?}"), || {
@@ -429,6 +430,17 @@ fn followers_who_hear_of_the_heirs_removal_are_warned_until_they_choose() {
     world.image("a.bmp", 1);
     let asked = carol.run(&["add-image", "a.bmp"], "");
     assert!(asked.code != 0 && (asked.out + &asked.err).contains("dave was removed"));
+
+    // A watched folder cannot be asked, so its files wait.
+    std::fs::create_dir(world.path("phone")).unwrap();
+    world.image("phone/b.bmp", 2);
+    let log = std::fs::File::create(world.path("log")).unwrap();
+    let mut watch = carol.command(&["watch-folder", "phone", "--yes"]);
+    let watcher = Up::not_ready(watch.capture_output().stderr(log).spawn().unwrap());
+    let is_told = || std::fs::read_to_string(world.path("log")).unwrap().contains("new files wait");
+    wait_for("the watcher's message", || is_told().then_some(()));
+    drop(watcher);
+    std::fs::remove_file(world.path("phone/b.bmp")).unwrap();
     assert!(carol.names().is_empty());
 
     for command in [&["enter-album", "trip", "--yes"][..], &["list"], &["add-image", "a.bmp", "--yes"]] {
