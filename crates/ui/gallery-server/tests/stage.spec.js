@@ -29,7 +29,7 @@ async function propose(page, ...looks) {
     await button(page, look).press("Enter");
   }
   if (looks.length > 1) await shot(page, "stage-propose");
-  await button(page, "Let all vote").press("Enter");
+  await button(page, "Start the vote").press("Enter");
 }
 
 /** @param {Page} page with the viewer open */
@@ -107,7 +107,7 @@ test("the next vote starts from the kept result, in the editor too", async ({ pa
   await triedOnResult;
   await page.getByRole("tab", { name: "Filters" }).press("Enter");
   await button(page, "Sepia").press("Enter");
-  await button(page, "Let all vote").press("Enter");
+  await button(page, "Start the vote").press("Enter");
 
   await proposal(page, "Sepia").click();
   await expectHeading(page, "Edit together lake.jpg");
@@ -169,7 +169,7 @@ test("a film comes onto the stage only if its clip may be added @desktop", async
   await putOnStage(page);
   expect(await namesIn(album)).toEqual(["film.mp4", "photo-1.jpg"]);
   await button(page, "Add the clip").click();
-  await button(page, "Take its place").click();
+  await button(page, "Edit this one").click();
   await expectHeading(page, "film.mp4.webp");
 
   const winner = page.waitForResponse(/filtered\/.*moves=true/);
@@ -188,7 +188,7 @@ test("the stage starts from the shown edit, and asks only if a winner clashes wi
   await album.run(alice, "stage", "open", "kid.jpg");
   await open(alice, `#/album/${album.id}/stage`);
   await expectHeading(page, /covered\.jpg/);
-  await expect(page.getByText("It starts from the edit that the album shows.")).toBeVisible();
+  await expect(page.getByText("Starts from the album’s current edit.")).toBeVisible();
   await expectPictures(page);
   await shot(page, "stage-from-edit");
 

@@ -87,7 +87,7 @@ test("albums are handed over, continued and followed, and open pages go on in th
 
   const addressBefore = page.url();
   await page.getByRole("button", { name: "See the offer" }).click();
-  await expect(page.getByText(`${third.name} would own it in place of ${heir.name}.`)).toHaveCount(2);
+  await expect(page.getByText(`${third.name} would own it instead of ${heir.name}.`)).toHaveCount(2);
   await expect(page.getByText(`Left out: ${heir.name}`)).toHaveCount(2);
   await checkAccessible(page);
   await shot(page, "succession-offer");
@@ -147,7 +147,7 @@ test("the page warns of a removed member's album, of missing photos and of a del
 
   const dialog = page.getByRole("dialog");
   await page.getByRole("button", { name: "See the offer" }).click();
-  await expect(dialog).toContainText("Photos that it lacks: 1");
+  await expect(dialog).toContainText("Missing photos: 1");
   await expect(dialog).toContainText("The missing photos stay in the old album.");
   await expect(dialog).not.toContainText("all come along");
   await expect(dialog).not.toContainText("has deleted it");

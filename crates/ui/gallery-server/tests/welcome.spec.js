@@ -32,7 +32,7 @@ test("a new home shows its first photo after one form, keeps its recovery words,
   await shot(page, "welcome");
   await expect(page.locator("input")).toHaveCount(3);
   await sendAccount(page, user.name, "another");
-  await expect(page.getByRole("alert")).toHaveText("The two passwords differ.");
+  await expect(page.getByRole("alert")).toHaveText("The passwords do not match.");
   await shot(page, "welcome-form");
   await sendAccount(page, user.name);
   await addFirstPhoto(page);

@@ -27,7 +27,7 @@ async function addComputer() {
   const element = dialog({
     title,
     body: [
-      h("p", null, t("Open calotype on the other computer, choose “I have an account”, and type this code:")),
+      h("p", null, t("In calotype on the other computer, choose “I have an account” and enter:")),
       h("p", { class: "account-code", translate: "no" }, [made.code, made.central ?? made.network?.central].filter(Boolean).join("@")),
       made.network && h("p", { class: made.network.closed && "problem" }, made.network.closed ? t("Other computers cannot reach this one now.") : t("Both must be in the same network.")),
       h("p", { class: "muted" }, t("Keep this open. It works once, for ten minutes.")),
@@ -37,7 +37,7 @@ async function addComputer() {
   const stop = new AbortController();
   element.addEventListener("close", () => stop.abort());
   const added = await run("approval", {}, { signal: stop.signal }).finally(() => element.close());
-  toast(t("{name} is one of your computers now", { name: labelOf(added) }));
+  toast(t("{name} was added", { name: labelOf(added) }));
 }
 
 /** @param {Computer} computer */
@@ -51,7 +51,7 @@ async function shutOut(computer) {
   const revoked = await formDialog({
     title: t("Shut {name} out?", { name: labelOf(computer) }),
     fields: [
-      h("p", null, t("Do this if it is lost or stolen. It gets nothing new and can change nothing. This cannot be undone.")),
+      h("p", null, t("For a lost or stolen computer. It gets nothing new and can change nothing. This cannot be undone.")),
       names.length > 0 && [
         h("p", { class: "problem" }, tn(names.length, "Only it has the original of {n} photo, which would be lost.", "Only it has the originals of {n} photos, which would be lost.")),
         h("p", { class: "muted" }, names.slice(0, NAMES_SHOWN).join(", ")),

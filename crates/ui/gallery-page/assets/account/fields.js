@@ -28,7 +28,7 @@ export const newPasswordFields = (label = t("New password")) => [
 
 /** @param {Record<string, string>} values Of a form with `newPasswordFields`. */
 export function newPassword({ fresh, again }) {
-  if (fresh !== again) throw mistake(t("The two passwords differ."));
+  if (fresh !== again) throw mistake(t("The passwords do not match."));
   return fresh;
 }
 

@@ -13,7 +13,7 @@ const LOOK_AGAIN_MS = 2000;
 
 export const lastPart = (/** @type {string} */ path) => path.split(/[\\/]/).filter(Boolean).at(-1) ?? path;
 
-export const ownDiskText = () => t("This folder is on the same disk as your photos. If that disk breaks, the copy is lost with them.");
+export const ownDiskText = () => t("This folder is on the same disk as your photos. If it fails, you lose both.");
 
 /** For an empty path: the drives, and then the user's own folder. @type {(folder: string) => Promise<FolderList>} */
 const listFolders = (folder) => home.post("api/computer/folders", { folder });
@@ -42,7 +42,7 @@ export function folderField({ isForCopy = false } = {}) {
   /** @param {FolderList} known */
   function advise({ drives, on_own_disk: isOnOwnDisk }) {
     if (!isForCopy) return;
-    const text = isOnOwnDisk ? ownDiskText() : drives?.length === 0 ? t("No drive was found. Plug one in, and it appears here.") : "";
+    const text = isOnOwnDisk ? ownDiskText() : drives?.length === 0 ? t("No drive found. Plug one in.") : "";
 
     if (advice.textContent !== text) advice.textContent = text;
     advice.classList.toggle("problem", Boolean(isOnOwnDisk));

@@ -15,7 +15,7 @@ async function makeCode(users) {
   const made = await formDialog({ title: TITLE, fields: member, yes: t("Make a code"), submit: (values, options) => run("invite-back", values, options) });
   if (!made) return;
   const body = [
-    h("p", null, t("They use their recovery words first, and then “Join with a code”. Keep calotype running here.")),
+    h("p", null, t("They enter their recovery words, then choose “Join with a code”. Keep calotype running here.")),
     h("p", { class: "account-code", translate: "no" }, made.code),
     made.network && !made.network.internet && h("p", null, t("Both must be in the same network.")),
   ];

@@ -17,8 +17,8 @@ export async function changePassword({ isForgotten = false } = {}) {
     submit: async (values, options) => run("change-password", { password: values.password, words: values.words, new_password: newPassword(values) }, options),
   });
   if (!changed) return;
-  const title = t("The password is changed");
+  const title = t("Password changed");
   if (!changed.other_devices.length) return toast(title);
-  const text = t("Change it in the same way on your other computers: {names}.", { names: listed(changed.other_devices) });
+  const text = t("Also change it on your other computers: {names}.", { names: listed(changed.other_devices) });
   tell(title, h("p", null, text), t("OK"));
 }

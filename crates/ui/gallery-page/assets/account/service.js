@@ -35,7 +35,7 @@ export async function serviceSection() {
   /** @param {Report} report */
   function show(report) {
     const { manager, installed, state, starts, problem } = report;
-    if (!manager) return fill(element, h("p", null, t("This system does not offer that.")));
+    if (!manager) return fill(element, h("p", null, t("Not available on this system.")));
     const isBroken = installed && (["stopped", "failing"].includes(state) || starts === "never" || Boolean(problem));
     const good = starts === "boot" ? t("On. It starts with the computer.") : t("On. It starts when you log in.");
     // Installing it anew would end the process that does so.
@@ -48,5 +48,5 @@ export async function serviceSection() {
   }
 
   await load();
-  return section(t("Run in the background"), t("Photos come and go only while calotype runs. This keeps it running, also after a restart."), element);
+  return section(t("Run in the background"), t("Photos sync only while calotype runs. This keeps it running, even after a restart."), element);
 }

@@ -28,7 +28,7 @@ async function noticesSection() {
     const box = h("input", { type: "checkbox", checked: on, on: { change } });
     return h("label", { class: "account-switch" }, box, h("bdi", null, album));
   });
-  return albums.length > 0 && section(t("Notifications"), t("The computer tells you of new photos, and of comments on yours, in these albums:"), h("div", null, switches));
+  return albums.length > 0 && section(t("Notifications"), t("For new photos, and comments on yours, in:"), h("div", null, switches));
 }
 
 /** @param {import("../core/types.js").Home} me */

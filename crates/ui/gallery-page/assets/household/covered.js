@@ -12,5 +12,5 @@ import { nameOf } from "../core/names.js";
  */
 export function uncoveredNotes(people = []) {
   const failed = people.filter((person) => person.error);
-  return failed.map(({ name, error }) => h("p", { class: "problem" }, t("It has not worked for {name}: {why}", { name: nameOf(name), why: error ?? "" })));
+  return failed.map(({ name, error }) => h("p", { class: "problem" }, t("Failed for {name}: {why}", { name: nameOf(name), why: error ?? "" })));
 }

@@ -24,8 +24,8 @@ async function askForCopy(title) {
   const element = dialog({
     title,
     body: [
-      h("p", null, t("Their phones are disconnected, and their account is deleted here. Photos that nobody else has are set aside until you delete them.")),
-      h("p", null, t("Without a copy, any links that they have published end.")),
+      h("p", null, t("This disconnects their phones and deletes their account here. Photos nobody else has are set aside until you delete them.")),
+      h("p", null, t("Without a copy, their published links end.")),
     ],
     buttons: [
       { label: t("Cancel") },

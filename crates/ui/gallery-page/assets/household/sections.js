@@ -22,7 +22,7 @@ import { removePerson } from "./remove.js";
 async function showCode({ name, url, phone, served, vault_error: vaultError }) {
   await useStyle(import.meta.url, "../sharing/sharing.css");
 
-  await tell(t("Scan this with the phone of {name}", { name: nameOf(name) }), [
+  await tell(t("Scan with {name}’s phone", { name: nameOf(name) }), [
     h("div", { class: "qr-box" }, qrCode(phone?.lasting_url ?? url), copyButton(t("Copy the link"), url)),
     !phone && h("p", { class: "problem" }, t("No phone can reach it: this computer is in no network, or keeps out of it.")),
     !served && h("p", { class: "problem" }, t("Nothing answers at {address} now.", { address: new URL(url).origin })),
@@ -103,7 +103,7 @@ export function householdSection(me) {
 
   load();
   const add = button({ label: t("Add a person"), icon: "plus", onClick: () => addPerson(me).catch(showError).then(load) });
-  const text = t("Each person gets an account of their own on this computer. No phone sees another’s camera, but whoever administers this computer can read everything.");
+  const text = t("Each person gets their own account here. No phone sees another’s backup, but this computer’s administrator can see everything.");
   return section(t("Household"), text, list, problem, h("div", { class: "row" }, add));
 }
 

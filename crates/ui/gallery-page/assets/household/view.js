@@ -58,12 +58,12 @@ export async function show(root, { me, signal }) {
   function showChoices() {
     showStep(
       t("Welcome, {name}", { name: nameOf(user) }),
-      h("p", { class: "lead" }, t("Whoever administers the computer can read all photos on it.")),
+      h("p", { class: "lead" }, t("The computer’s administrator can see all photos on it.")),
       h(
         "div",
         { class: "ways ways-back" },
         choice(t("Back up this phone"), t("Its photos go to your private album. No other phone sees them."), "camera", showBackup),
-        person.offers_words && choice(t("Your recovery words"), t("They are shown only until you have kept them."), "key", showWords),
+        person.offers_words && choice(t("Your recovery words"), t("Shown only until you have kept them."), "key", showWords),
       ),
       h("p", { class: "muted" }, t("Bookmark this page, or add it to your home screen. The code works only once.")),
       button({ label: t("Go to my photos"), onClick: leave }),

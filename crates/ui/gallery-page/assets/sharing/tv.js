@@ -38,7 +38,7 @@ export function tvRow(api, tv, reload) {
 
   const end = async () => {
     const label = t("End {name}", { name });
-    if (!(await confirm({ title: label, text: t("The TV loses the album at once."), yes: label, danger: true }))) return;
+    if (!(await confirm({ title: label, text: t("The TV stops showing it now."), yes: label, danger: true }))) return;
     if (await change(api, api.post("api/guest-links/end", { id: tv.id }), t("Done"))) reload();
   };
 

@@ -39,7 +39,7 @@ export async function putOnStage({ api, image }) {
 const askAboutClip = () =>
   confirm({
     title: t("Add a clip of this video to the album?"),
-    text: t("A video is edited as a clip of its first 20 seconds, without sound. All members get that clip."),
+    text: t("You edit its first 20 seconds, without sound. All members get that clip."),
     yes: t("Add the clip"),
   });
 
@@ -47,7 +47,7 @@ const askAboutClip = () =>
 const askAboutClosing = (name) =>
   confirm({
     title: t("Another photo is being edited together"),
-    text: t("If this one takes its place, the editing of {name} ends for everybody.", { name }),
-    yes: t("Take its place"),
+    text: t("This ends the editing of {name} for everybody.", { name }),
+    yes: t("Edit this one"),
     danger: true,
   });

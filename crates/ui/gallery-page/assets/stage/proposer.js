@@ -51,7 +51,7 @@ export class Proposer {
     if (!image) return;
 
     const { chooseRecipes } = await import("../editor/choose.js");
-    const recipes = await chooseRecipes({ api, image, title: t("Suggest"), yes: t("Let all vote"), countMax: PROPOSALS_MAX - 1 });
+    const recipes = await chooseRecipes({ api, image, title: t("Suggest"), yes: t("Start the vote"), countMax: PROPOSALS_MAX - 1 });
     if (!recipes || !this.#stage || !this.#picture || signal.aborted) return;
 
     this.#chosenFor = image.hash;

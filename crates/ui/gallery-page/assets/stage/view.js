@@ -135,7 +135,7 @@ function noPhoto(api, stage, act) {
   const { image, next_picture: next } = stage;
   const state = image
     ? { title: t("{name} is not in the album", { name: photoName(stage) }), text: t("It was removed, or has not reached this computer yet.") }
-    : { title: t("Nothing is being edited together"), text: t("Open a photo and choose “Edit together”. Everybody who is here can then suggest looks for it, and vote.") };
+    : { title: t("Nothing is being edited together"), text: t("Open a photo and choose “Edit together” to suggest looks and vote.") };
   const back = button({ label: t("Back to the photos"), kind: "primary", onClick: () => go(`#/album/${api.id}`) });
   const close = !!image && button({ label: t("End the editing"), onClick: () => act("close") });
 
@@ -193,7 +193,7 @@ function openStage(scene, me, act, proposer) {
   const name = h("bdi");
   const people = h("ul", { class: "stage-people", "aria-label": t("Who is here") });
   const [title, text] = [h("h2", { tabindex: -1 }), h("p", { class: "muted" })];
-  const start = h("p", { class: "muted", hidden: true }, t("It starts from the edit that the album shows. What is cropped or hidden stays so."));
+  const start = h("p", { class: "muted", hidden: true }, t("Starts from the album’s current edit. Crops and hidden areas stay."));
   const clock = h("span", { class: "chip stage-clock", role: "timer" });
   const keepButton = button({ label: t("Keep it"), icon: "check", kind: "primary", onClick: keep });
   const proposeButton = button({ label: t("Suggest"), icon: "sparkle", onClick: () => proposer.choose() });

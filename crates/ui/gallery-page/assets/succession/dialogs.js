@@ -57,10 +57,10 @@ export async function handOver({ api, me }) {
   const answer = await formDialog({
     title,
     fields: [
-      h("p", null, t("Once the new owner accepts, everybody’s computers follow, and you cannot take it back. You stay a member who can remove and invite.")),
+      h("p", null, t("Once the new owner accepts, this cannot be undone. You stay a member who can remove and invite.")),
       h("label", { class: "field" }, t("New owner"), h("select", { name: "user", required: true }, options)),
       passwordField(),
-      ownsSeveral && checkbox("all", t("All my albums in which this person is a member"), false),
+      ownsSeveral && checkbox("all", t("All my albums shared with this person"), false),
     ],
     yes: t("Hand over"),
     submit: ({ user, password, all }, options) => api.run("hand-over", { user, password, all_albums: Boolean(all) }, null, options),
@@ -103,7 +103,7 @@ export async function continueAlbum({ api, me }) {
   const handedOver = notes.filter(({ kind }) => kind === "handed-over");
   const isHandedOver = handedOver.some(({ album_id }) => album_id === api.id);
   const allChoice = isHandedOver
-    ? handedOver.length > 1 && checkbox("all", t("All albums that were handed over to me"), true)
+    ? handedOver.length > 1 && checkbox("all", t("All albums handed over to me"), true)
     : known.albums.length > 1 && checkbox("all", t("All albums of {who}", { who: nameOf(owner) }), false);
   const presence = presenceText({ user: owner, online }, successions);
   const warnings = [
@@ -140,19 +140,19 @@ const keepField = (albumId) => `keep-${albumId}`;
 /** @type {(offer: Offer, isChoice: boolean) => HTMLElement} */
 function offerCard(offer, isChoice) {
   const formerOwner = nameOf(offer.former_owner);
-  const heard = offer.owner_heard && t("{who} was last heard of on {date}.", { who: formerOwner, date: date(offer.owner_heard) });
+  const heard = offer.owner_heard && t("{who} was last seen on {date}.", { who: formerOwner, date: date(offer.owner_heard) });
   return h(
     "section",
     { class: "succession-offer" },
     h("h3", null, isChoice ? checkbox(offer.album_id, offer.album, true) : h("bdi", null, offer.album)),
-    h("p", null, t("{who} would own it in place of {former}.", { who: nameOf(offer.owner), former: formerOwner })),
+    h("p", null, t("{who} would own it instead of {former}.", { who: nameOf(offer.owner), former: formerOwner })),
     Boolean(offer.was_deleted) && h("p", { class: "problem" }, t("{who} has deleted it.", { who: formerOwner })),
     Boolean(offer.is_deleted) && h("p", { class: "problem" }, t("{who} has deleted it.", { who: nameOf(offer.owner) })),
     !offer.handed_over && !offer.goes_back && offer.owner !== offer.former_owner && h("p", null, t("{who} has not handed it over.", { who: formerOwner }), " ", heard),
     offer.left_out.length ? h("p", { class: "problem" }, t("Left out: {names}", { names: namesOf(offer.left_out) })) : h("p", null, t("Nobody is left out.")),
-    Boolean(offer.lacks) && h("p", { class: "problem" }, t("Photos that it lacks: {count}", { count: String(offer.lacks) })),
+    Boolean(offer.lacks) && h("p", { class: "problem" }, t("Missing photos: {count}", { count: String(offer.lacks) })),
     offer.left_behind && checkbox(keepField(offer.album_id), tn(offer.left_behind.length, "Keep it in a new album of my own", "Keep them in a new album of my own"), true),
-    offer.removes && h("p", { class: "problem" }, t("Your removals come along, and take these photos out of it: {names}", { names: offer.removes.join(", ") })),
+    offer.removes && h("p", { class: "problem" }, t("Photos you removed are removed there too: {names}", { names: offer.removes.join(", ") })),
     offer.new.length > 0 && h("p", { class: "problem" }, t("New members: {names}", { names: namesOf(offer.new) })),
     h("p", { class: "muted" }, t("Your role: {role}", { role: ROLES[offer.role]?.label ?? offer.role })),
   );
@@ -173,9 +173,9 @@ export async function goAlong(albumIds) {
   const promise = lacksPhotos ? whatComesAlong(t("The missing photos stay in the old album. Everything else comes along.")) : whatComesAlong();
 
   const goesBack = question.albums.every((offer) => offer.goes_back);
-  const added = lacksPhotos ? t("Everything else that you have added comes along.") : t("What you have added comes along.");
+  const added = lacksPhotos ? t("Everything else you added comes along.") : t("What you have added comes along.");
   const onlyLooks = question.albums.some((offer) => offer.role === "viewer" || offer.is_deleted);
-  const backPromise = whatComesAlong(onlyLooks ? t("Your changes do not come along to an album that you can only look at.") : added);
+  const backPromise = whatComesAlong(onlyLooks ? t("Your changes do not come along to a view-only album.") : added);
 
   const keepPhotos = photoKeeper();
   /** @type {string[]} */

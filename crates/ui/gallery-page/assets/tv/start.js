@@ -123,7 +123,7 @@ function look() {
     if (failures >= FAILURES_MAX) {
       if (slides.isRunning) interruptedAt = album.position;
       hideAlbum();
-      showNotice(t("The computer is off, or shows no album here any more. This page keeps trying."));
+      showNotice(t("The computer is off, or shares no album with this TV. Retrying…"));
     }
     if (!state) return lookLater();
 
