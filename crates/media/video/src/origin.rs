@@ -46,6 +46,12 @@ impl FilmOrigin {
         local.map(|time| time.to_string())
     }
 
+    /// The camera's clock as `YYYY-MM-DDTHH:MM:SS`, if the film also has another time in UTC. The difference tells the zone.
+    pub fn clock_beside_utc(&self) -> Option<String> {
+        let (local, utc) = (self.local?, self.utc?);
+        (offset(local, utc).as_secs() != 0).then(|| local.to_string())
+    }
+
     /// The metadata for a picture of this film.
     pub fn for_picture(&self) -> codec::Metadata {
         let origin = Origin { taken: self.local_time(), place: self.place };

@@ -133,6 +133,8 @@ fn a_film_tells_its_place_only_to_guests_who_were_given_originals() {
     let alice = alone(&world);
     let words =
         "-v error -f lavfi -i testsrc=d=1:s=64x48 -pix_fmt yuv420p -metadata location=+46.9480+007.4474/";
+    let author = ["-metadata", "artist=Eva Berg"];
+    output_of(Command::new("ffmpeg").args(words.split(' ')).args(author).arg(world.path("b.mov")));
     output_of(Command::new("ffmpeg").args(words.split(' ')).arg(world.path("a.mov")));
     let film = std::fs::read(world.path("a.mov")).unwrap();
     let has_place = |bytes: &[u8]| bytes.windows(7).any(|it| it == b"46.9480");
@@ -144,6 +146,16 @@ fn a_film_tells_its_place_only_to_guests_who_were_given_originals() {
     let url = format!("{}{route}", link(&alice, &[]));
     let copy = wait_for("the copy", || Some(guest.get(&url)).filter(|answer| answer.status != 202));
     assert!(copy.head("content-type") == "video/mp4" && !has_place(&copy.body));
+
+    // A download has the album's date, but only the file's own place, and no name.
+    alice.ok(&["add-image", "b.mov"]);
+    alice.ok(&["set-date", "b.mov", "--to", "1984-08-17 15:00"]);
+    alice.ok(&["set-place", "b.mov", "--to", "11.5,22.5"]);
+    let hash = hash_of(&std::fs::read(world.path("b.mov")).unwrap());
+    let sent = guest.get(&format!("{}original/{hash}?finished", link(&alice, &["--originals"]))).body;
+    let text = String::from_utf8_lossy(&sent);
+    let told = ["1984-08-17T15:00:00", "46.9480", "+11.5", "Eva Berg"].map(|part| text.contains(part));
+    assert_eq!(told, [true, true, false, false]);
 }
 
 #[test]

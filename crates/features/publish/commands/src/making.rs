@@ -105,7 +105,7 @@ impl Maker {
                     // Whoever allows originals has asked for the files with their places.
                     Ok(mask) => {
                         return self
-                            .send_file(&path, ExportPurpose::OWN_PICTURE, PIECE_BYTES, mask, None)
+                            .send_file(&path, ExportPurpose::OWN_PICTURE, 0, PIECE_BYTES, mask, None)
                             .await;
                     }
                     Err(error) => {
@@ -117,7 +117,9 @@ impl Maker {
                 Ok((copy, duration_ms)) => {
                     let (purpose, mask) =
                         (ExportPurpose::ForOthers { keeps_place: false }, NameMask::default());
-                    return self.send_file(copy.path(), purpose, FILM_PIECE_BYTES, mask, duration_ms).await;
+                    return self
+                        .send_file(copy.path(), purpose, 0, FILM_PIECE_BYTES, mask, duration_ms)
+                        .await;
                 }
                 Err(failure) => Err(failure),
             },
@@ -134,12 +136,13 @@ impl Maker {
         &self,
         path: &Path,
         purpose: ExportPurpose,
+        turn: u16,
         piece: u64,
         mask: NameMask,
         duration_ms: Option<u64>,
     ) -> Result<Result<Vec<Made>>> {
         let stored = path.to_owned();
-        let changes = match blocking(move || SentFilm::find_changes(&stored, purpose)).await {
+        let changes = match blocking(move || SentFilm::find_changes(&stored, purpose, turn)).await {
             Ok(changes) => changes,
             Err(refusal) => return Ok(Err(refusal)),
         };
@@ -151,6 +154,13 @@ impl Maker {
     }
 
     async fn send_turned(&self, path: PathBuf, mask: NameMask, turn: u16) -> Result<Result<Vec<Made>>> {
+        // A video states its turn in its headers, so it need not be in memory.
+        let file = path.clone();
+        let head = blocking(move || explain::read_head(&file).unwrap_or_default()).await;
+        if codec::UndecodedMedia::sniff(&head).is_some_and(codec::UndecodedMedia::is_film) {
+            return self.send_file(&path, ExportPurpose::OWN_PICTURE, turn, PIECE_BYTES, mask, None).await;
+        }
+
         let bytes = match self.turned_file(path, mask, turn).await {
             Ok(bytes) => bytes,
             Err(failure) => return Ok(Err(failure)),

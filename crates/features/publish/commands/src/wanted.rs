@@ -231,7 +231,8 @@ fn wish_for(node: &Handle, link: &Link, photo: &OutgoingPhoto) -> (Wish, Vec<Ste
         // The page takes the ending of a download from this.
         media.mime().clone_into(&mut about.media);
     }
-    let turn_of_file = if turned_media.is_some() { turn } else { 0 };
+    let states_turn = undecoded_kind(&photo.view).is_some_and(|kind| kind.is_film() && !kind.is_stream());
+    let turn_of_file = if turned_media.is_some() || states_turn { turn } else { 0 };
     let edition = Edition::new(link.changes.of_names, image.version.is_some(), turn_of_file);
     let Edition(edition) = if photo.tells_names { edition } else { edition.without_names() };
 

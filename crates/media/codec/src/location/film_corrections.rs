@@ -52,17 +52,12 @@ impl FilmCorrections {
         let dates = if self.taken.is_some() { Dates::Dropped } else { Dates::Kept };
         let changes = notes.map(|notes| FilmChanges::sift(&film, notes, dates)).unwrap_or_default();
 
-        let corrected = self.correct(&film, changes, notes == Some(FilmNotes::None));
+        let corrected = self.correct(&film, changes);
         film.finish()?;
         corrected.ok_or_else(|| ErrorKind::Unsupported.into())
     }
 
-    fn correct(
-        &self,
-        film: &Pieces<'_>,
-        mut changes: FilmChanges,
-        hides_zone: bool,
-    ) -> Option<CorrectedFilm> {
+    fn correct(&self, film: &Pieces<'_>, mut changes: FilmChanges) -> Option<CorrectedFilm> {
         if *self == Self::default() {
             return Some(CorrectedFilm { changes, new_end: None });
         }
@@ -72,7 +67,7 @@ impl FilmCorrections {
 
         // A new date needs a new index even without a note, since readers would prefer the blanked old date to the headers.
         // The index of a film in fragments has to stay in front. Its date is then only that in its headers.
-        let notes = self.notes(hides_zone);
+        let notes = self.notes();
         let is_in_fragments = find_in(film, index.body.clone(), b"mvex").is_some();
         let keeps_index = notes.is_empty() && self.taken.is_none();
         if keeps_index || (is_in_fragments && self.place.is_none()) {
@@ -131,10 +126,9 @@ impl FilmCorrections {
         held.contains(&time.timestamp().as_second()).then_some(time)
     }
 
-    /// The date by the camera's clock. Beside headers that differ from it, it tells the zone, even if it does not state it.
-    fn date_note(&self, hides_zone: bool) -> Option<String> {
+    /// The date by the camera's clock, with its zone if the headers differ from it.
+    fn date_note(&self) -> Option<String> {
         match self.time_for_headers().filter(|time| time.offset().seconds() != 0) {
-            Some(_) if hides_zone => None,
             Some(time) => Some(time.strftime("%Y-%m-%dT%H:%M:%S%z").to_string()),
             None => self.taken.clone(),
         }
@@ -163,9 +157,9 @@ impl FilmCorrections {
     }
 
     /// The boxes for `udta`, as QuickTime defines them and Android writes them.
-    fn notes(&self, hides_zone: bool) -> Vec<u8> {
+    fn notes(&self) -> Vec<u8> {
         let place = self.place.map(|(latitude, longitude)| format!("{latitude:+09.5}{longitude:+010.5}/"));
-        let texts = [(b"\xa9day", self.date_note(hides_zone)), (b"\xa9xyz", place)];
+        let texts = [(b"\xa9day", self.date_note()), (b"\xa9xyz", place)];
 
         let note = |(kind, text): (&[u8; 4], Option<String>)| {
             let text = text?;

@@ -117,14 +117,13 @@ fn others_get_no_time_zone_and_no_note_but_a_date() {
 }
 
 #[test]
-fn a_new_date_is_utc_in_the_header_and_tells_others_no_zone() {
+fn a_new_date_is_utc_in_the_header_if_it_has_a_zone() {
     let nepal = || Some(TimeZone::fixed(Offset::from_seconds(345 * 60).unwrap()));
     let (clock, old) = ("1984-08-17T15:00:00", "1965-08-17T15:00:00");
     // The header's time, in seconds since 1904, if the clock's were UTC.
     let unzoned: u32 = 461_602_800 + 2_082_844_800;
     let cases = [
         (clock, nepal(), FilmNotes::Own, unzoned - 345 * 60, Some("1984-08-17T15:00:00+0545")),
-        (clock, nepal(), FilmNotes::None, unzoned - 345 * 60, None),
         (clock, None, FilmNotes::None, unzoned, Some(clock)),
         (old, nepal(), FilmNotes::None, 0, Some(old)),
         ("1984", nepal(), FilmNotes::Own, 0, Some("1984")),

@@ -41,6 +41,9 @@ pub struct FilmFacts {
     is_copied_with_date: bool,
     /// Whether it is an MP4 or a MOV. Any other video is corrected only if it is copied anyway.
     is_correctable: bool,
+    /// Whether it goes to a guest. The gallery sets this after it got the other facts.
+    #[serde(skip)]
+    is_for_outsider: bool,
 }
 
 impl FilmFacts {
@@ -63,12 +66,13 @@ impl FilmFacts {
             added_as: film.taken.clone(),
             is_copied_with_date: kind.is_some_and(|kind| kind.is_stream() && !DATELESS.contains(&kind)),
             is_correctable,
+            is_for_outsider: false,
         }
     }
 
-    /// Only the turn. A guest is not told the album's places, and their mask for names fits only the stored index.
+    /// Only the turn and the date. A guest is not told the album's places.
     pub fn for_outsider(self) -> Self {
-        FilmFacts { taken: None, place: None, ..self }
+        FilmFacts { place: None, is_for_outsider: true, ..self }
     }
 
     pub fn is_turned(&self) -> bool {
@@ -148,9 +152,11 @@ impl SentFilm {
         Ok(Some(SentFilm { changes, kept_len, size: kept_len + end.len() as u64, end: End::Bytes(end), tag }))
     }
 
-    /// What has to be overwritten in a stored file, for a sender that cannot change its length. Blocks.
-    pub fn find_changes(stored: &Path, purpose: ExportPurpose) -> Result<FilmChanges> {
-        match SentFilm::find(stored, purpose, &FilmFacts::default())? {
+    /// What has to be overwritten in a stored file, for a sender that cannot change its length. Only an MP4 or a MOV takes a `turn`.
+    /// Blocks.
+    pub fn find_changes(stored: &Path, purpose: ExportPurpose, turn: u16) -> Result<FilmChanges> {
+        let facts = FilmFacts { turn, is_correctable: true, ..FilmFacts::default() };
+        match SentFilm::find(stored, purpose, &facts)? {
             None => Ok(FilmChanges::default()),
             Some(film) if film.kept_len == film.size => Ok(film.changes),
             Some(_) => Err(cannot_check("the metadata of this type of file")),
@@ -229,14 +235,23 @@ fn copy_streams(stored: &Path, kind: UndecodedMedia, facts: &FilmFacts) -> Resul
 fn correct(stored: &Path, film: &File, purpose: ExportPurpose, facts: &FilmFacts) -> Result<CorrectedFilm> {
     // The old date and place can only go together with all other notes that are not listed. So a place that is to stay is written again.
     let loses_notes = !purpose.keeps_place() || facts.taken.is_some() || facts.place.is_some();
-    let notes: Option<FilmNotes> = loses_notes.then(|| purpose.notes_of(film, &facts.words));
+    // A guest's mask for names fits only the stored index. So a new index must have no notes that could name somebody.
+    let notes = loses_notes.then(|| match facts.is_for_outsider {
+        true => FilmNotes::None,
+        false => purpose.notes_of(film, &facts.words),
+    });
     let place =
         (loses_notes && purpose.keeps_place()).then(|| facts.place.or_else(|| read_place(film))).flatten();
 
-    let zone_of_film = || video::FilmOrigin::read(stored).zone(facts.added_as.as_deref());
-    let zone = facts.taken.is_some().then(zone_of_film).flatten();
+    // Others get the camera's clock also in the headers, as from a camera without a zone. UTC beside it would tell the zone.
+    let origin = || video::FilmOrigin::read(stored);
+    let (taken, zone) = match facts.taken.clone() {
+        taken if notes == Some(FilmNotes::None) => (taken.or_else(|| origin().clock_beside_utc()), None),
+        Some(taken) => (Some(taken), origin().zone(facts.added_as.as_deref())),
+        None => (None, None),
+    };
 
-    let corrections = FilmCorrections { turn: facts.turn, taken: facts.taken.clone(), zone, place };
+    let corrections = FilmCorrections { turn: facts.turn, taken, zone, place };
     let corrected = corrections.find(film, notes).map_err(|error| match error.kind() {
         ErrorKind::Unsupported => {
             let why = "calotype cannot write the turn, the date or the place into this video";

@@ -194,6 +194,26 @@ fn random_changes_and_kills_leave_the_albums_photos_and_nothing_else() {
 }
 
 #[test]
+fn the_original_of_a_video_is_sent_again_when_it_is_turned() {
+    let world = World::new();
+    let alice = begin(&world);
+    let film = concat!(env!("CARGO_MANIFEST_DIR"), "/../../../media/codec/tests/media/h264-rotated.mp4");
+    alice.ok(&["add-image", film, "--as", "a.mp4"]);
+    let id = publish(&alice, &["--originals"]);
+    let originals = || -> Vec<String> {
+        let path = world.path(&format!("alice/gallery/published-{id}.ledger"));
+        let ledger: Value = serde_json::from_slice(&std::fs::read(path).unwrap()).unwrap();
+        let sources = ledger["made"].as_object().unwrap().keys();
+        sources.filter(|source| source.contains(" Original ")).cloned().collect()
+    };
+
+    let before = originals();
+    alice.ok(&["turn", "a.mp4", "90"]);
+    alice.ok(&["published", "--update"]);
+    assert!(originals().iter().any(|source| !before.contains(source)));
+}
+
+#[test]
 fn originals_that_an_earlier_release_has_masked_are_replaced_once() {
     let world = World::new();
     let alice = begin(&world);

@@ -89,11 +89,13 @@ fn a_video_for_others_keeps_its_time_and_loses_its_zone_when_read_back() {
     }
     let world = World::new();
     let home = album(&world);
-    let local = "2021:09:01 15:50:00+05:45";
-    for (name, tag) in
-        [("hevc-rotated.mov", "Keys:CreationDate"), ("h264-rotated.mp4", "ItemList:ContentCreateDate")]
-    {
-        put(&world, name, sample(name));
+    let zoned = "2021:09:01 15:50:00+05:45";
+    for (name, source, tag, local) in [
+        ("a.mov", "hevc-rotated.mov", "Keys:CreationDate", zoned),
+        ("b.mp4", "h264-rotated.mp4", "ItemList:ContentCreateDate", zoned),
+        ("c.mp4", "h264-rotated.mp4", "ItemList:ContentCreateDate#", "2021:09:01 15:50:00"),
+    ] {
+        put(&world, name, sample(source));
         let dates = [&format!("-{tag}={local}"), "-QuickTime:CreateDate=2021:09:01 10:05:00"];
         exiftool(&world, &[&["-overwrite_original", name], &dates[..]].concat());
         home.ok(&["add-image", name]);
@@ -104,8 +106,12 @@ fn a_video_for_others_keeps_its_time_and_loses_its_zone_when_read_back() {
             String::from_utf8(exiftool(&world, &["-a", "-QuickTime:Time:all", &format!("{folder}/{name}")]))
                 .unwrap()
         };
-        assert!(dates_in("own").contains(local), "{name}");
-        assert!(!dates_in("others").contains("05:45") && dates_in("others").contains("10:05:00"), "{name}");
+        let (own, others) = (dates_in("own"), dates_in("others"));
+        assert!(own.contains(&local[11..]) && own.contains("10:05:00"), "{name}: {own}");
+
+        // Each header and note has the camera's clock, so no difference tells the zone.
+        assert!(!others.is_empty(), "{name}");
+        assert!(others.lines().all(|line| line.ends_with("2021:09:01 15:50:00")), "{name}: {others}");
     }
 }
 

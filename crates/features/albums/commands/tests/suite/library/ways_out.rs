@@ -186,11 +186,10 @@ fn each_mp4_and_mov_leaves_as_the_album_shows_it_when_read_back() {
             let probed =
                 run(&world, "ffprobe", &format!("-v error -show_entries format_tags -of json {path}"));
             let tags = &serde_json::from_slice::<Value>(&probed).unwrap()["format"]["tags"];
-            // One video states its zone. The others have only UTC, and so are in this computer's zone, which is UTC.
+            // One video states its zone, but not when small. The others have only UTC, and so are in this computer's zone, which is UTC.
             let (date, utc) = match (name, folder) {
-                ("hevc-rotated.mov", "small") => (None, "09:15:00"),
-                ("hevc-rotated.mov", _) => (Some("1984-08-17T15:00:00+0545"), "09:15:00"),
-                _ => (Some("1984-08-17T15:00:00"), "15:00:00"),
+                ("hevc-rotated.mov", _) if folder != "small" => ("1984-08-17T15:00:00+0545", "09:15:00"),
+                _ => ("1984-08-17T15:00:00", "15:00:00"),
             };
             assert_eq!(
                 (&tags["date"], &tags["creation_time"]),
