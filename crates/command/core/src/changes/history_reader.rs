@@ -149,6 +149,7 @@ impl<'a> HistoryReader<'a> {
 
         if !self.is_brief {
             let mut deeds = as_people_see(self.album.deeds(command));
+            self.leave_out_staying(command, &mut deeds);
             return self.effects_of_deeds(command, &mut deeds);
         }
         if let Some(effects) = summaries::read_effects(self.node, self.album, &self.image_names, command) {
@@ -156,6 +157,7 @@ impl<'a> HistoryReader<'a> {
         }
 
         let mut deeds = as_people_see(self.album.deeds_in_brief(command));
+        self.leave_out_staying(command, &mut deeds);
         let effects = self.effects_of_deeds(command, &mut deeds);
         if let Some(summary) = Summary::of(command, &deeds, &effects)
             && !summaries::has_purged_notes(self.album, &effects)
@@ -163,6 +165,26 @@ impl<'a> HistoryReader<'a> {
             self.new_summaries.push((command.id, summary));
         }
         effects
+    }
+
+    /// The undo of a repeated add removes and writes entries of a photo that stays. That photo has neither gone nor come back.
+    fn leave_out_staying(&self, command: &Command, deeds: &mut Vec<Deed>) {
+        // What stays can be told only of a single op, and of a list that is complete.
+        if command.undoes.is_none() || command.op_count() > 1 {
+            return;
+        }
+
+        deeds.retain_mut(|deed| {
+            let (Deed::Restored { images, count } | Deed::Removed { images, count }) = deed else {
+                return true;
+            };
+            let is_about_edits = images.iter().all(|image| image.version.is_some());
+            if images.len() == *count && !is_about_edits {
+                images.retain(|image| !self.removals.keeps_image(&command.id, &image.hash));
+                *count = images.len();
+            }
+            *count > 0
+        });
     }
 
     /// The lists of the deeds are sorted as those of the effects are.

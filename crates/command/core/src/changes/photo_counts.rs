@@ -20,9 +20,14 @@ pub(super) fn count_photos(
     let count = |deed: &mut Deed| {
         let is_removal = matches!(deed, Deed::Removed { .. });
         match deed {
-            Deed::Added { images, .. } | Deed::Restored { images, .. } | Deed::Removed { images, .. } => {
-                let (count, tops) =
-                    PhotoCount::of_entries(album, &album.entries_of_command(command, is_removal));
+            Deed::Added { images, count }
+            | Deed::Restored { images, count }
+            | Deed::Removed { images, count } => {
+                let entries: Vec<_> = match *count == images.len() {
+                    true => images.iter().map(|image| image.id).collect(),
+                    false => album.entries_of_command(command, is_removal),
+                };
+                let (count, tops) = PhotoCount::of_entries(album, &entries);
                 images.sort_by_key(|image| !tops.contains(&image.hash));
                 count
             }

@@ -207,6 +207,13 @@ fn a_moved_photo_keeps_its_author_and_the_stars_of_members_of_both_albums() {
     assert_eq!(moved["stars_left"], json!(["carol"]));
     let undone = alice.json(&["undo"]);
     assert_eq!(alice.names(), ["b.bmp"]);
+
+    // The photo that stays is said neither to go nor to come back.
+    let in_best = if undone["album"] == "best" { &undone } else { &undone["also"] };
+    let removal = &in_best["did"][0];
+    assert_eq!(json!([removal["kind"], removal["count"], removal["photos"]]), json!(["removed", 2, 2]));
+    assert!(!removal.to_string().contains("b.bmp"), "{removal}");
+
     alice.ok(&["undo", undone["id"].as_str().unwrap()]);
     world.sync(&["alice", "bob"]);
 
