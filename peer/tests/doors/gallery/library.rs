@@ -49,13 +49,24 @@ fn a_version_that_is_not_shown_is_downloaded_under_the_name_of_its_photo() {
     let home = world::set_ups::album(&world);
     home.ok(&["filter", "a.bmp", "invert", "--show"]);
     home.ok(&["set-top", "a.bmp"]);
-    let version = these(&home, &["a.invert.webp"]).remove(0);
+    home.ok(&["filter", "a.bmp", "sepia"]);
+    let versions = these(&home, &["a.invert.webp", "a.sepia.webp"]);
+    let version = &versions[0];
 
     let gallery = Gallery::start(&home, &[]);
     let browser = gallery.enter();
     let answer = browser.get(&format!("original/{}?finished", version["hash"].as_str().unwrap()));
     let name = answer.head("content-disposition");
     assert!(name.contains("''a.") && !name.contains("invert"), "{name}");
+
+    // Several versions are told apart by numbers.
+    let request = json!({"images": versions, "finished": true, "jpegs": {"long_side": 50}});
+    let ready = browser.post("api/download", JSON, request.to_string().as_bytes()).json();
+    let archive = browser.get(ready["path"].as_str().unwrap()).body;
+    let mut archive = zip::ZipArchive::new(Cursor::new(archive)).unwrap();
+    for name in ["a.jpg", "a (2).jpg"] {
+        assert!(archive.by_name(name).is_ok(), "{name}");
+    }
 }
 
 #[test]

@@ -56,13 +56,16 @@ impl Command for ListFinished {
             let stacks = node::stacks::current(node, album);
             let mut listed = finished_images(node, album, &among, &stacks, &pictures, wishes);
 
-            // Only among several files does a version need the recipe in its name.
-            if let [(image, _)] = &mut listed[..]
-                && let Some(top) = stacks.top_above(&image.hash)
-                && let Some(photo) = album.entry_refs_of(&top).next()
-                && let Some(name) = without_recipe(&image.file.name, photo.name())
-            {
-                image.file.name = name;
+            // A version is named after its photo, and not after its recipe.
+            let mut taken: BTreeSet<String> =
+                listed.iter().map(|(image, _)| image.file.name.to_lowercase()).collect();
+            for (image, _) in &mut listed {
+                if let Some(top) = stacks.top_above(&image.hash)
+                    && let Some(photo) = album.entry_refs_of(&top).next()
+                    && let Some(name) = without_recipe(&image.file.name, photo.name(), &mut taken)
+                {
+                    image.file.name = name;
+                }
             }
             Ok::<_, Failure>(listed)
         };
@@ -96,11 +99,18 @@ impl Command for ListFinished {
     }
 }
 
-/// `lake.webp` for the version `lake.sepia.webp` of `lake.jpg`. `None` if the file is not named in that way.
-fn without_recipe(file_name: &str, photo_name: &str) -> Option<String> {
+/// `lake.webp` for the version `lake.sepia.webp` of `lake.jpg`, or `lake (2).webp` if that is taken. `None` if the file is not
+/// named in that way. `taken` has the names in lower case, and gets the new one.
+fn without_recipe(file_name: &str, photo_name: &str, taken: &mut BTreeSet<String>) -> Option<String> {
     let (stem, _) = photo_name.rsplit_once('.')?;
     let (_recipe, ending) = file_name.strip_prefix(stem)?.strip_prefix('.')?.rsplit_once('.')?;
-    Some(format!("{stem}.{ending}"))
+
+    let (mut name, mut number) = (format!("{stem}.{ending}"), 1);
+    while !taken.insert(name.to_lowercase()) {
+        number += 1;
+        name = format!("{stem} ({number}).{ending}");
+    }
+    Some(name)
 }
 
 impl Show for FinishedList {
