@@ -5,7 +5,7 @@
 //! take several facts: a changed rating removes the old one and adds the new one, and 500 added images are one deed. So
 //! [`Album::deeds`] first tallies all facts of the command, and then turns the tally into deeds.
 
-use std::collections::BTreeMap;
+use std::collections::{BTreeMap, BTreeSet};
 
 use super::Command;
 use crate::album::{Album, FactId};
@@ -203,10 +203,17 @@ impl Album {
         })
     }
 
-    /// All entries that a command added, or with `removed` all that it took out. A [`Deed`] lists only the first.
-    pub fn entries_of_command(&self, command: &Command, removed: bool) -> Vec<FactId> {
+    /// All entries that a command added, or with `removed` all that it took out. A [`Deed`] lists only the first. Entries of
+    /// the files in `except` are left out.
+    pub fn entries_of_command(
+        &self,
+        command: &Command,
+        removed: bool,
+        except: &BTreeSet<BlobHash>,
+    ) -> Vec<FactId> {
         let mut facts = self.facts_of_command(command, removed);
         facts.retain(|fact| self.graph.packed(*fact).class() == Class::Image);
+        facts.retain(|fact| !except.contains(&self.graph.packed(*fact).file()));
         facts.into_iter().map(|fact| self.fact_id(fact)).collect()
     }
 

@@ -62,6 +62,34 @@ impl<'a> Removals<'a> {
         !files.is_empty()
     }
 
+    /// The files of which an undo has removed or written entries, although they stayed in the album. Other commands have none.
+    pub fn left_in_place_by(&self, command: &Command) -> BTreeSet<BlobHash> {
+        let graph = &self.album.graph;
+        let mut staying = BTreeSet::new();
+        if command.undoes.is_none() {
+            return staying;
+        }
+
+        let ops = command.ops.iter().copied().filter(|op| graph.node(*op).valid);
+        let file_and_name = |fact| graph.packed(fact).image_keys().map(|keys| (keys.hash, keys.name));
+        let (mut written, mut removed) = (BTreeSet::new(), BTreeSet::new());
+        for op in ops {
+            written.extend(graph.facts_of(op).filter_map(file_and_name));
+            removed.extend(self.album.taken_out_by(op).filter_map(file_and_name));
+
+            let touched = graph.facts_of(op).chain(self.album.taken_out_by(op));
+            for (file, name) in touched.filter_map(file_and_name) {
+                if self.of_file(&file).len() <= REMOVALS_MAX && self.names_left_by(op, &file).contains(name) {
+                    staying.insert(file);
+                }
+            }
+        }
+
+        // A large undo can write an entry in one op, and remove the one that it replaces in another.
+        staying.extend(written.intersection(&removed).map(|(file, _)| *file));
+        staying
+    }
+
     /// Whether the author of an op saw a file under the same names before it and after it.
     pub fn keeps_image(&self, op: &HeaderHash, file: &BlobHash) -> bool {
         self.album.graph.find(op).is_some_and(|op| self.shows_the_same(op, file))
@@ -133,14 +161,20 @@ impl<'a> Removals<'a> {
         let added = self.names(graph.facts_of(op).filter(is_entry));
         let removed = self.names(removed);
 
-        // The entries that the author saw and left are still live, or were removed without the author's knowledge.
+        let twins = self.names_left_by(op, file);
+        added.symmetric_difference(&removed).all(|name| twins.contains(name))
+    }
+
+    /// The names of the entries of a file that the author of an op saw, and has left.
+    fn names_left_by(&self, op: OpNumber, file: &BlobHash) -> BTreeSet<&'a str> {
+        let graph = &self.album.graph;
+
+        // They are still live, or were removed without the author's knowledge.
         let is_unknown = |removal: &Removal| removal.op != op && !graph.sees(op, removal.op);
-        let by_entry = removals.chunk_by(|one, other| one.entry == other.entry);
+        let by_entry = self.of_file(file).chunk_by(|one, other| one.entry == other.entry);
         let removed_since = by_entry.filter(|same| same.iter().all(is_unknown)).map(|same| same[0].entry);
         let others = removed_since.chain(self.album.live.images.of_file(graph, file));
-        let twins = self.names(others.filter(|entry| graph.sees(op, entry.op)));
-
-        added.symmetric_difference(&removed).all(|name| twins.contains(name))
+        self.names(others.filter(|entry| graph.sees(op, entry.op)))
     }
 
     fn names(&self, entries: impl Iterator<Item = FactPosition>) -> BTreeSet<&'a str> {

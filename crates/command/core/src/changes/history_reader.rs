@@ -149,7 +149,7 @@ impl<'a> HistoryReader<'a> {
 
         if !self.is_brief {
             let mut deeds = as_people_see(self.album.deeds(command));
-            self.leave_out_staying(command, &mut deeds);
+
             return self.effects_of_deeds(command, &mut deeds);
         }
         if let Some(effects) = summaries::read_effects(self.node, self.album, &self.image_names, command) {
@@ -157,7 +157,7 @@ impl<'a> HistoryReader<'a> {
         }
 
         let mut deeds = as_people_see(self.album.deeds_in_brief(command));
-        self.leave_out_staying(command, &mut deeds);
+
         let effects = self.effects_of_deeds(command, &mut deeds);
         if let Some(summary) = Summary::of(command, &deeds, &effects)
             && !summaries::has_purged_notes(self.album, &effects)
@@ -168,30 +168,34 @@ impl<'a> HistoryReader<'a> {
     }
 
     /// The undo of a repeated add removes and writes entries of a photo that stays. That photo has neither gone nor come back.
-    fn leave_out_staying(&self, command: &Command, deeds: &mut Vec<Deed>) {
-        // What stays can be told only of a single op, and of a list that is complete.
-        if command.undoes.is_none() || command.op_count() > 1 {
-            return;
-        }
-
+    fn leave_out_staying(&self, command: &Command, staying: &BTreeSet<BlobHash>, deeds: &mut Vec<Deed>) {
         deeds.retain_mut(|deed| {
+            let is_removal = matches!(deed, Deed::Removed { .. });
             let (Deed::Restored { images, count } | Deed::Removed { images, count }) = deed else {
                 return true;
             };
-            let is_about_edits = images.iter().all(|image| image.version.is_some());
-            if images.len() == *count && !is_about_edits {
-                images.retain(|image| !self.removals.keeps_image(&command.id, &image.hash));
-                *count = images.len();
+            if staying.is_empty() || images.iter().all(|image| image.version.is_some()) {
+                return true;
             }
+
+            let is_complete = images.len() == *count;
+            images.retain(|image| !staying.contains(&image.hash));
+            *count = match is_complete {
+                true => images.len(),
+                false => self.album.entries_of_command(command, is_removal, staying).len(),
+            };
             *count > 0
         });
     }
 
     /// The lists of the deeds are sorted as those of the effects are.
-    fn effects_of_deeds(&mut self, command: &Command, deeds: &mut [Deed]) -> Vec<Effect> {
+    fn effects_of_deeds(&mut self, command: &Command, deeds: &mut Vec<Deed>) -> Vec<Effect> {
+        let staying = self.removals.left_in_place_by(command);
+        self.leave_out_staying(command, &staying, deeds);
+
         let counts = match self.keeps_order {
-            true => count_photos(&self.photos, self.album, command, &mut deeds.to_vec()),
-            false => count_photos(&self.photos, self.album, command, deeds),
+            true => count_photos(&self.photos, self.album, command, &staying, &mut deeds.clone()),
+            false => count_photos(&self.photos, self.album, command, &staying, deeds),
         };
 
         let effect = |(deed, photos): (&Deed, PhotoCount)| match deed {

@@ -4,14 +4,17 @@ use std::collections::BTreeSet;
 
 use crdt::Album;
 use crdt::history::{Command, Deed};
+use crdt::id::BlobHash;
 use crdt::note::Field;
 use node::photos::{PhotoCount, Photos};
 
 /// A count for each deed. It also moves what stands for a photo to the front of the deed's list, so that sentences name those.
+/// The files in `staying` have neither come nor gone.
 pub(super) fn count_photos(
     photos: &Photos<'_>,
     album: &Album,
     command: &Command,
+    staying: &BTreeSet<BlobHash>,
     deeds: &mut [Deed],
 ) -> Vec<PhotoCount> {
     let has_several_ratings = deeds.iter().filter(|deed| matches!(deed, Deed::Rated { .. })).nth(1).is_some();
@@ -25,7 +28,7 @@ pub(super) fn count_photos(
             | Deed::Removed { images, count } => {
                 let entries: Vec<_> = match *count == images.len() {
                     true => images.iter().map(|image| image.id).collect(),
-                    false => album.entries_of_command(command, is_removal),
+                    false => album.entries_of_command(command, is_removal, staying),
                 };
                 let (count, tops) = PhotoCount::of_entries(album, &entries);
                 images.sort_by_key(|image| !tops.contains(&image.hash));

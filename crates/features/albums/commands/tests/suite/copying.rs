@@ -240,6 +240,27 @@ fn a_moved_photo_keeps_its_author_and_the_stars_of_members_of_both_albums() {
 }
 
 #[test]
+fn the_undo_of_a_large_move_counts_no_photo_that_stays() {
+    let world = World::new();
+    let _peers = world.trip(&["alice"]);
+    let alice = world.home("alice");
+    std::fs::create_dir(world.path("in")).unwrap();
+    for seed in 1..=130 {
+        world.image(&format!("in/{seed}.bmp"), seed);
+    }
+    alice.ok(&["add-image", "in"]);
+    alice.ok(&["create-album", "best"]);
+    alice.ok(&["copy-image", "?.bmp", "--album", "trip", "--to", "best"]);
+    alice.ok(&["move-image", "*", "--album", "trip", "--to", "best", "--yes"]);
+
+    let undone = alice.json(&["undo"]);
+    let in_best = if undone["album"] == "best" { &undone } else { &undone["also"] };
+    let removal = &in_best["did"][0];
+    assert_eq!(json!([removal["kind"], removal["count"], removal["photos"]]), json!(["removed", 121, 121]));
+    assert_eq!(alice.names().len(), 9);
+}
+
+#[test]
 fn the_comments_of_others_stay_behind_at_the_prompt_and_with_the_flag() {
     let world = World::new();
     let _peers = world.trip(&["alice", "bob"]);
