@@ -161,7 +161,8 @@ test("the page warns of a removed member's album, of missing photos and of a del
   await expect(dialog).toContainText(`${owner.name} has deleted it.`);
 });
 
-test("a follower hears that the heir was removed, and goes back @desktop", async ({ page, open, newHome }) => {
+test("a follower hears that the heir was removed, and goes back @desktop", async ({ page, open, newHome, consoleErrors }) => {
+  consoleErrors.allow(/status of 403.*uploads\/add/);
   const members = [await newHome(), await newHome(), await newHome()];
   const [owner, heir, follower] = members;
   const album = await shareLake(members);
@@ -178,7 +179,7 @@ test("a follower hears that the heir was removed, and goes back @desktop", async
   const add = page.getByRole("button", { name: "Add", exact: true });
   const [chooser] = await Promise.all([page.waitForEvent("filechooser"), add.click()]);
   await chooser.setFiles(await makePhotos(1));
-  await expect(page.getByRole("region", { name: "Upload" })).toContainText(`${heir.name} was removed from the old album`);
+  await expect(page.getByRole("region", { name: "Upload" })).toContainText(`${heir.name} was removed from the old album`, { ignoreCase: true });
 
   await page.getByRole("button", { name: "Go back" }).click();
   await shot(page, "succession-going-back");

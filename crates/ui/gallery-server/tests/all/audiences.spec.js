@@ -124,11 +124,11 @@ test("the viewer in Photos shows a member's correction, and the next one starts 
   await family.run(bob, "set-date", "a.jpg", "--shift", "-7h");
   await family.run(bob, "turn", "a.jpg", "right");
   await expect(page.locator("[data-fact=calendar]")).toContainText("12:00 · set by a member");
-  await expect(page.getByText("Shown turned by 90°")).toBeVisible();
+  await expect(page.getByText("Turned by 90°")).toBeVisible();
   await shot(page, "audiences-corrected");
 
   await fromViewerMenu(page, "Change…", "Turn left");
-  await expect(page.getByText("Shown turned by")).toBeHidden();
+  await expect(page.getByText("Turned by")).toBeHidden();
   expect([(await info(camera)).turn ?? 0, (await info(family)).turn ?? 0]).toEqual([0, 0]);
 });
 
@@ -143,11 +143,11 @@ test("a correction counts in Photos even if the album that disagrees cannot be c
   await open(user, "#/all");
   await tile(page, "b").click();
   await press(page, "Details");
-  await expect(page.getByText("Shown turned by 90°")).toBeVisible();
+  await expect(page.getByText("Turned by 90°")).toBeVisible();
   await fromViewerMenu(page, "Change…", "Turn left");
 
   await expect(page.getByText("Unchanged in Club, where you can only look")).toBeVisible();
-  await expect(page.getByText("Shown turned by")).toBeHidden();
+  await expect(page.getByText("Turned by")).toBeHidden();
   await page.close();
   await club.discard();
 });

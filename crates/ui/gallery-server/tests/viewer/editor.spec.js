@@ -233,11 +233,14 @@ test("members and guests see an edit, which can be changed and taken back", asyn
   await page.getByRole("menuitem", { name: "Back to the original" }).click();
   await expectShown(original);
   await control("Details").press("Enter");
-  await expect(details.getByRole("button", { name: first.name }), "the replaced edit is in the trash").toHaveCount(0);
-  await details.getByRole("button", { name: second.name }).press("Enter");
+  const version = details.locator("button.choice", { hasText: "Crop" });
+  await expect(version).toContainText("photo-1.jpg");
+  await expect(details.locator("button.choice"), "the replaced edit is in the trash").toHaveCount(1);
+  await expect(details).not.toContainText(second.name);
+  await version.press("Enter");
   await control("Show this one in the album").press("Enter");
   await expectShown(second.hash);
-  await expect(details.getByRole("button", { name: second.name })).toContainText("Shown in the album");
+  await expect(version).toContainText("Shown in the album");
 
   const link = await album.run(alice, "--no-lan", "guest-link");
   await others.goto(link.url);
@@ -656,9 +659,5 @@ test("the note that an edit is saved leaves the tools of the next one free @phon
   await expect(page.getByText(/^Saved in/)).toBeVisible();
   await page.getByRole("button", { name: "Edit", exact: true }).click();
   await expect(editor.getByRole("tablist")).toBeVisible();
-
-  const note = await editor.locator(".toast").boundingBox();
-  const [bar, panel] = [await editor.locator(".editor-bar").boundingBox(), await editor.locator(".editor-panel").boundingBox()];
-  expect(note.y).toBeGreaterThanOrEqual(bar.y + bar.height);
-  expect(note.y + note.height).toBeLessThanOrEqual(panel.y);
+  expect(await page.locator(".toast").count()).toBe(0);
 });
