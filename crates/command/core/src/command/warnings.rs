@@ -79,7 +79,8 @@ impl StillShown {
     fn line(&self) -> String {
         let by = shorten(&self.by, USER_NAME_COLUMNS);
         let host = shorten(&self.host, IMAGE_NAME_COLUMNS);
-        let shows = if self.is_certain { "still shows" } else { "may still show" };
+        // Without the remark, two links at one host would read as one that is described twice.
+        let shows = if self.is_certain { "still shows" } else { "(a selection) may still show" };
 
         let until = match &self.computer {
             _ if self.is_here => "this computer has updated it".to_owned(),
@@ -88,7 +89,7 @@ impl StillShown {
             }
             None => format!("{by}'s computer is on and has synced"),
         };
-        format!("{by}'s link at {host} {shows} what was removed, until {until}\n")
+        format!("{by}'s link at {host} {shows} the album as it was, until {until}\n")
     }
 }
 

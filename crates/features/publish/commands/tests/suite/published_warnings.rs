@@ -139,7 +139,7 @@ fn the_warning_is_printed_for_an_album_that_is_not_the_current_one() {
 
     let run = alice.run(&words("untag best photo1.bmp --album holidays"), "");
     assert!(
-        run.code == 0 && run.err.contains("still shows what was removed, until this computer"),
+        run.code == 0 && run.err.contains("still shows the album as it was, until this computer"),
         "{run:?}"
     );
 }

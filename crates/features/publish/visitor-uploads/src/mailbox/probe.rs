@@ -179,12 +179,14 @@ impl Probe<'_> {
         let response = self.visitor.send("PUT", &slot.url, &HEADERS, content.clone()).await?;
 
         if !response.status.is_success() {
-            let why =
-                format!("the web space does not take a visitor's piece: it answers with {}", response.status);
+            let why = format!(
+                "the web space does not take uploads from visitors: it answers with {}",
+                response.status
+            );
             return Err(not_set_up(Code::Usage, &why, self.remedy(&response)));
         }
         if !self.has_content(&slot.name, &content).await? {
-            let why = "the web space takes a visitor's piece, but does not keep it in the link's folder";
+            let why = "the web space takes a visitor's upload, but does not keep it in the link's folder";
             return Err(not_set_up(Code::Usage, why, "check the root of its rule"));
         }
         Ok((slot, content))
