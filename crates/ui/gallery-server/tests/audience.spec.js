@@ -167,6 +167,9 @@ test("Share begins with who sees the album, fits the screen, and follows the oth
   await checkAccessible(page);
   await shot(page, "share-full");
 
+  // The newest link is not the one to offer, since it gives more.
+  await album.run(alice, "--no-lan", "guest-link", "--label", "Printer", "--originals", "--comment");
+  await expect(share.getByRole("listitem").filter({ hasText: "Printer" })).toContainText("All photos · With originals · Can comment");
   await page.getByRole("button", { name: "Somebody here" }).click();
   const offer = page.getByRole("dialog", { name: "Link for Grandma" });
   await expect(offer).toContainText(url);
@@ -177,12 +180,20 @@ test("Share begins with who sees the album, fits the screen, and follows the oth
 
   // The undo comes before anybody has asked for a link.
   await fromAlbumMenu(page, "Delete the album");
-  await expect(page.getByRole("dialog")).toContainText("This ends 2 links and 1 TV connection permanently.");
+  await expect(page.getByRole("dialog")).toContainText("This ends 3 links and 1 TV connection permanently.");
   await shot(page, "delete-with-links");
   await press(page, "Delete the album");
+  await expect(toastOf(page)).toContainText("Deleted Lake");
+  await expect(toastOf(page)).not.toContainText("The links of alice");
   await press(page.locator(".toast"), "Undo");
   await expect(toastOf(page)).toContainText("Undone");
   await expect.poll(async () => (await album.run(alice, "members")).published).toBeUndefined();
+
+  await open(alice, `#/album/${album.id}/activity`);
+  if (isMobile) await page.getByRole("button", { name: "What happened" }).click();
+  const events = page.getByRole("group", { name: "Events" });
+  await expect(events).toContainText("alice has connected a TV.");
+  await expect(events).not.toContainText("updated the state of a link");
 });
 
 test("a lower role and a removal name the links that end, and none is said to work afterwards @desktop", async ({ page, open, alice, bob, newAlbum }) => {
@@ -249,7 +260,7 @@ test("the first removal that a link cannot follow warns @desktop", async ({ page
 
   renameSync(space, away);
   await page.keyboard.press("Delete");
-  await expect(toastOf(page)).toContainText("shows it until this computer has updated it.");
+  await expect(toastOf(page)).toContainText("shows the album as it was until this computer has updated it.");
 
   renameSync(away, space);
   await album.run(alice, "published", "--end", "all");

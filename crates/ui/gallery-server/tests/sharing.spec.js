@@ -85,7 +85,7 @@ test("a guest link is made, opened, shown again and ended", async ({ page, open,
 
   await album.run(alice, "guest-link", "--label", MARKUP, "--originals");
   const rows = page.getByRole("list", { name: "Guest links" }).getByRole("listitem");
-  await expect(rows).toHaveText([/^GrandmaAll photos · Until/, /All photos · Until/]);
+  await expect(rows).toHaveText([/^GrandmaAll photos · Can add 10.GB · Until/, /All photos · With originals · Until/]);
   await expect(rows.last()).toContainText(MARKUP);
   await checkAccessible(page);
   await shot(page, "guest-links");

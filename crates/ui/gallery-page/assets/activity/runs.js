@@ -29,6 +29,14 @@ function kindOfRun({ did, undoes, edit }) {
   return isUpload || undoes ? effect?.kind : undefined;
 }
 
+/**
+ * Whether a computer only confirms the end of a link, which has a line already. It then takes back no note whose key is the
+ * link's id alone (`entrances/announcements.rs`).
+ * @param {Entry} entry
+ */
+const isBookkeeping = ({ did }) =>
+  did.length > 0 && did.every((it) => it.kind === "unnoted" && String(it.field) === "published" && it.notes.every(({ key }) => key.includes(" ")));
+
 const timeOf = (/** @type {Entry} */ { at, seen }) => Date.parse(at ?? seen ?? "");
 
 /** @param {Entry[]} entries The newest first, as the runs and their entries will be. */
@@ -39,6 +47,8 @@ export function runsOf(entries) {
   /** @type {Map<string, Entry[]>} */
   const open = new Map();
   for (const entry of entries) {
+    if (isBookkeeping(entry)) continue;
+
     const [kind, upload] = [kindOfRun(entry), uploads.get(short(entry.undoes ?? entry.id))];
     const key = JSON.stringify([kind, upload, entry.user, entry.guest, entry.device, entry.held, !entry.undone_by]);
     const run = kind && open.get(key);

@@ -51,7 +51,10 @@ function ofNotes(who, { field, count, photos, notes }) {
     case "place": return [tParts("{who} changed the place of {what}", values)];
     case "turn": return [tParts("{who} turned {what}", values)];
     case "top": return [tParts("{who} chose which version of {what} is shown", values)];
-    case "published": return [value === "a guest link" ? tParts("{who} has made a guest link.", values) : tParts("{who} has published this album at {host}.", { ...values, host: value })]; // untranslated
+    case "published":
+      // The terms of a link are words in the key of one of its notes (`entrances/announcements.rs`).
+      if (notes.some((note) => note.key.split(" ").includes("tv"))) return [tParts("{who} has connected a TV.", values)];
+      return [value === "a guest link" ? tParts("{who} has made a guest link.", values) : tParts("{who} has published this album at {host}.", { ...values, host: value })]; // untranslated
     case "chapter": return [value === null ? tParts("{who} removed a chapter", { who }) : key ? tParts("{who} changed a chapter", { who }) : tParts("{who} made a chapter", { who }), value ?? key];
     case "intro":
     case "rank": return [tParts("{who} changed a chapter", { who }), key];

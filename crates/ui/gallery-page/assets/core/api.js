@@ -86,7 +86,7 @@ async function getJson(url, signal) {
   if (hasWord && !url.startsWith("albums/")) wordUrl = url;
   const reply = await readJson(await send(url, { signal }), signal);
   if (hasWord) secretWord = reply.word;
-  if (hasWord) learnNames(reply.names);
+  if (hasWord) learnNames(reply.names, reply.user);
   return reply;
 }
 

@@ -3,7 +3,7 @@
 import { ApiError } from "./api.js";
 import { button, fill, h, icon } from "./dom.js";
 import { isEnglish, t } from "./language.js";
-import { nameOf } from "./names.js";
+import { isMe, nameOf } from "./names.js";
 import { listed } from "./text.js";
 import { progressSlot, raiseTray, toastSlot } from "./tray.js";
 import { failedPhotoText, failureText, nodeText, undoneText } from "./wording.js";
@@ -118,8 +118,14 @@ function withLaterWork(text, { later_work: touched = [] }) {
 
 /** @param {import("../../replies.js").StillShown} link */
 function stillShownText({ host, by, computer, is_here: isHere }) {
-  if (isHere) return t("The link at {host} shows it until this computer has updated it.", { host });
-  return t("The link at {host} may show it until the computer of {who} is on and has synced.", { host, who: computer ? `${by} (${computer})` : by });
+  if (isHere) return t("The link at {host} shows the album as it was until this computer has updated it.", { host });
+  return t("The link at {host} may show the album as it was until the computer of {who} has updated it.", { host, who: computer ? `${by} (${computer})` : by });
+}
+
+/** @param {{user: string}} link */
+function endingText({ user }) {
+  if (isMe(user)) return t("Your links are ending. One made on another computer ends once that is online.");
+  return t("The links of {who} end as soon as their computer is online.", { who: nameOf(user) });
 }
 
 /**
@@ -134,7 +140,6 @@ export function withAudience(text, answer) {
 
   const { still_shown: links = [], audience_changes: changes = [] } = /** @type {import("../../replies.js").Warnings} */ (answer);
   const ending = changes.flatMap(({ lost }) => lost.filter((link) => link.is_ending));
-  const endingText = (/** @type {{user: string}} */ { user }) => t("The links of {who} end as soon as their computer is online.", { who: nameOf(user) });
   text = [text, ...new Set([...links.map(stillShownText), ...ending.map(endingText)])].join(" · ");
 
   if (!("replacement_seen_by" in answer)) return text;

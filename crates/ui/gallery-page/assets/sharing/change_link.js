@@ -29,7 +29,8 @@ export function selectionText({ is_selection: isSelection, selection, chosen }) 
 
   const { tags = [], people = [], min_rating: stars } = selection ?? {};
   const chosenText = chosen && tn(chosen, "{n} chosen photo", "{n} chosen photos");
-  const parts = [chosenText, ...tags.map((tag) => t("With the tag {tag}", { tag })), ...people, stars && `★ ≥ ${stars}`].filter(Boolean);
+  const starsText = stars && tn(stars, "{n} star or more", "{n} stars or more");
+  const parts = [chosenText, ...tags.map((tag) => t("With the tag {tag}", { tag })), ...people, starsText].filter(Boolean);
   return parts.length > 0 ? parts.join(", ") : t("Some photos");
 }
 

@@ -5,9 +5,9 @@ import { h } from "../core/dom.js";
 import { change } from "../core/feedback.js";
 import { field, formDialog } from "../core/forms.js";
 import { t, tn } from "../core/language.js";
-import { bytes, date, dateTime } from "../core/text.js";
+import { date, dateTime } from "../core/text.js";
 import { getsNote } from "./audience.js";
-import { lifeField, linkDialog, linkRow, moreOptions, originalsRight, right } from "./parts.js";
+import { leastGiving, lifeField, linkDialog, linkRow, moreOptions, originalsRight, right, rightsTexts } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../../replies.js").GuestLinkEntry} Link */
@@ -23,10 +23,10 @@ const REACH = {
 const photosText = (chosen) => (chosen ? tn(chosen, "{n} chosen photo", "{n} chosen photos") : t("All photos"));
 
 /** @param {Link} link */
-function termsOf({ bytes_left: room, may_download: mayDownload, may_comment: mayComment, chosen, until }) {
-  const rights = [mayComment && t("Can comment"), mayDownload && t("With originals"), room !== null && t("Can add {room}", { room: bytes(room) })];
-  return [photosText(chosen), ...rights, t("Until {time}", { time: dateTime(until) })].filter(Boolean).join(" · ");
-}
+const rightsOf = (link) => ({ originals: link.may_download, names: link.sees_names, comment: link.may_comment, room: link.bytes_left });
+
+/** @param {Link} link */
+const termsOf = (link) => [photosText(link.chosen), ...rightsTexts(rightsOf(link)), t("Until {time}", { time: dateTime(link.until) })].join(" · ");
 
 /** @type {(link: Link, options?: {isOffer?: boolean}) => Promise<boolean>} */
 function showLink(link, options) {
@@ -40,7 +40,7 @@ function showLink(link, options) {
 
 /** @param {import("./share.js").Shared} shared */
 export async function shareWithGuests({ api, me, images }) {
-  const existing = !images && (await api.get("api/guest-links")).links.filter(({ chosen }) => !chosen).at(-1);
+  const existing = !images && leastGiving((await api.get("api/guest-links")).links.filter(({ chosen }) => !chosen), rightsOf);
   if (existing && !(await showLink(existing, { isOffer: true }))) return;
 
   const link = await formDialog({
@@ -82,6 +82,6 @@ export function guestRow(api, link, reload) {
     // This computer serves the guests' own page, so nothing has to stand in for it.
     { label: t("View as a visitor"), icon: "eye", onClick: () => window.open(link.url, "_blank", "noreferrer") },
   ];
-  const facts = [photosText(link.chosen), t("Until {time}", { time: date(link.until) })];
+  const facts = [photosText(link.chosen), ...rightsTexts(rightsOf(link)), t("Until {time}", { time: date(link.until) })];
   return linkRow({ icon: "link", name: link.label ?? t("Guest link"), facts, url: link.url, items, end });
 }

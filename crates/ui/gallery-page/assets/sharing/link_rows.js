@@ -10,7 +10,7 @@ import { go } from "../core/router.js";
 import { bytes, date, dateTime } from "../core/text.js";
 import { cautionLines } from "../storage/guide.js";
 import { changeLink, selectionText } from "./change_link.js";
-import { linkDialog, linkRow } from "./parts.js";
+import { linkDialog, linkRow, rightsTexts } from "./parts.js";
 
 /** @typedef {import("../core/api.js").Api} Api */
 /** @typedef {import("../../replies.js").PublishedLink} Link */
@@ -33,14 +33,18 @@ export function showLink(link, options) {
 }
 
 /** @param {Link} link */
+export function rightsOf({ originals, names, answers }) {
+  const room = answers?.up_to && !answers.error ? Math.max(0, answers.up_to - answers.bytes) : null;
+  return { originals, names, comment: answers?.comment, room };
+}
+
+/** @param {Link} link */
 function termsOf(link) {
   const terms = [
     selectionText(link),
     link.has_password ? t("With a password") : t("No password"),
-    link.originals ? t("With originals") : t("No originals"),
-    link.names && t("With names"),
-    link.answers?.comment && t("Can comment"),
-    !link.answers?.error && link.answers?.up_to && t("Can add {room}", { room: bytes(Math.max(0, link.answers.up_to - link.answers.bytes)) }),
+    !link.originals && t("No originals"),
+    ...rightsTexts(rightsOf(link)),
     link.until && t("Until {time}", { time: dateTime(link.until) }),
   ];
   return terms.filter(Boolean).join(" · ");
@@ -96,7 +100,8 @@ export function publishedRow(api, link, reload) {
     isOpen && { label: t("Change the link"), icon: "pencil", onClick: () => edit().catch(showError) },
     state !== "sending" && { label: t("Check {name}", { name }), icon: "check", onClick: () => check().catch(showError) },
   ];
-  const facts = [stateText(link), selectionText(link), link.has_password && t("With a password"), link.until && t("Until {time}", { time: date(link.until) })];
+  const until = link.until && t("Until {time}", { time: date(link.until) });
+  const facts = [stateText(link), selectionText(link), ...rightsTexts(rightsOf(link)), link.has_password && t("With a password"), until];
   const notes = [
     error && h("small", { class: "problem" }, errorText(error)),
     overLimit && isOpen && button({ label: t("Take in {size}", { size: bytes(overLimit.bytes) }), onClick: takeIn }),

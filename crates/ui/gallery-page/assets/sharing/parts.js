@@ -5,12 +5,38 @@ import { closed, dialog, menu } from "../core/dialogs.js";
 import { button, h, icon } from "../core/dom.js";
 import { copyButton } from "../core/forms.js";
 import { t } from "../core/language.js";
+import { bytes } from "../core/text.js";
 
 /** @import { Child } from "../core/dom.js" */
 
 const DAY_SECONDS = 24 * 60 * 60;
 /** For how many seconds a link may be made to work. @type {[string, number][]} */
 export const LIVES = [[t("A day"), DAY_SECONDS], [t("A week"), 7 * DAY_SECONDS], [t("A month"), 30 * DAY_SECONDS], [t("A year"), 365 * DAY_SECONDS]];
+
+/**
+ * What a link allows besides looking. `room` is how many more bytes may be added, or null if nothing may.
+ * @typedef {{originals?: boolean, names?: boolean, comment?: boolean, room: number | null}} Rights
+ */
+
+/** @param {Rights} rights */
+export function rightsTexts({ originals, names, comment, room }) {
+  const texts = [originals && t("With originals"), names && t("With names"), comment && t("Can comment"), room !== null && t("Can add {room}", { room: bytes(room) })];
+  return texts.filter(Boolean);
+}
+
+/**
+ * The link to offer: one without originals if there is any, with the fewest rights, and of those the newest.
+ * @template Link
+ * @param {Link[]} links The oldest first.
+ * @param {(link: Link) => Rights} rightsOf
+ */
+export function leastGiving(links, rightsOf) {
+  const withoutOriginals = links.filter((link) => !rightsOf(link).originals);
+  const candidates = withoutOriginals.length > 0 ? withoutOriginals : [...links];
+
+  const countOf = (/** @type {Link} */ link) => rightsTexts(rightsOf(link)).length;
+  return candidates.sort((a, b) => countOf(b) - countOf(a)).at(-1);
+}
 
 /** @param {string} url */
 export const qrCode = (url) => h("img", { class: "qr", src: home.url("api/qr", { text: url }), alt: t("QR code of the link") });

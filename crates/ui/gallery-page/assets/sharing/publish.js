@@ -7,8 +7,8 @@ import { t, tn } from "../core/language.js";
 import { cautionLines } from "../storage/guide.js";
 import { LIMIT_DEFAULT, answerRights, answerTerms, withAnswersSetUp } from "./answers.js";
 import { getsNote } from "./audience.js";
-import { showLink } from "./link_rows.js";
-import { lifeField, moreOptions, namesRight, originalsRight } from "./parts.js";
+import { rightsOf, showLink } from "./link_rows.js";
+import { leastGiving, lifeField, moreOptions, namesRight, originalsRight } from "./parts.js";
 import { setUpWebSpace, showWebSpace } from "./web_space.js";
 
 /** @typedef {import("./share.js").Shared} Shared */
@@ -18,7 +18,7 @@ const OPTIONAL = { required: false };
 /** @param {Shared} shared */
 export async function publish(shared) {
   const { api, images } = shared;
-  const existing = !images && (await api.run("published")).links.filter((link) => !link.is_selection && link.state !== "ending").at(-1);
+  const existing = !images && leastGiving((await api.run("published")).links.filter((link) => !link.is_selection && link.state !== "ending"), rightsOf);
   if (existing && !(await showLink(existing, { isOffer: true }))) return;
 
   const loadSpace = () => api.run("web-space", {}, images);

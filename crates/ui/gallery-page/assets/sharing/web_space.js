@@ -38,7 +38,7 @@ export async function showWebSpace(api, { place, url, files, bytes: size, cautio
     h("p", null, t("Its address for browsers"), h("br"), h("span", { class: "secret-text" }, url)),
     h("p", { class: "muted" }, tn(files, "Your links have {n} file there: {size}.", "Your links have {n} files there: {size}.", { size: bytes(size) })),
     cautionLines(cautions),
-    testButton(api, () => ({ sending: {} })).element,
+    testButton(api, () => ({})).element,
     h("div", null, button({ label: t("Let visitors send photos"), icon: "upload", onClick: () => setUpAnswers(api).catch(showError) })),
   ];
   const buttons = [

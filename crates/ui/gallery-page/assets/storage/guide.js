@@ -142,8 +142,7 @@ export function providerGuide(api, { forWeb, first }) {
   const typed = () => Object.fromEntries(inputs().map(({ name, value }) => [name, value]));
   const sending = () => (collects.checked ? provider.sending : undefined);
 
-  // The test of a web space always says whether visitors can send. Saving demands it only if the user wants it.
-  const test = testButton(api, () => (inputs().every((input) => input.reportValidity()) ? { ...(forWeb && { sending: {} }), ...place() } : null));
+  const test = testButton(api, () => (inputs().every((input) => input.reportValidity()) ? place() : null));
 
   function place() {
     const values = typed();

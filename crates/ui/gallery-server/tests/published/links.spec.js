@@ -54,7 +54,7 @@ test("a public album is marked, is seen as by a visitor, and its link is changed
   await expect(question).toContainText(/2 more photos.*added later.*Originals/);
   await shot(page, "change-link-question");
   await question.getByRole("button", { name: "Change the link" }).click();
-  await expect(row).toContainText("All photos");
+  await expect(row).toContainText("All photos · With originals");
   await page.getByRole("button", { name: "More for Grandma" }).click();
   await page.getByRole("menuitem", { name: "Details and QR code" }).click();
   await expect(page.getByRole("dialog", { name: "Link for Grandma" })).toContainText("All photos · No password · With originals");

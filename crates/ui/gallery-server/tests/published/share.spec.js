@@ -57,6 +57,7 @@ test("a web space is set up once, and an album’s link is offered before a seco
     await guide.getByLabel("Secret key").fill(space.key.secret);
     await testIt();
     await expect(guide).toContainText("It works");
+    await expect(guide).not.toContainText("Visitors cannot send");
     await expect(guide).not.toContainText("keeps deleted files");
     space.put("photos?versioning=", VERSIONING);
     await testIt();

@@ -224,7 +224,7 @@ test("only the waiting photos that were chosen are let out, and a removal says t
   await page.getByRole("menuitem", { name: "Choose photos" }).click();
   await page.locator(".tile").first().click();
   await page.getByRole("button", { name: "Remove from the album" }).click();
-  await expect(page.getByText("may show it until the computer of alice")).toBeVisible();
+  await expect(page.getByText("may show the album as it was until the computer of alice")).toBeVisible();
   await shot(page, "wedding-removed");
 });
 
