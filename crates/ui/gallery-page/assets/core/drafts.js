@@ -45,6 +45,15 @@ function write(key, text) {
 }
 
 /**
+ * One draft, for a field that is used for several. An empty text ends it.
+ * @param {...unknown} subject What the text is for.
+ */
+export function draftOf(...subject) {
+  const key = keyOf(...subject);
+  return { get: () => read(key) ?? "", set: (/** @type {string} */ text) => write(key, text || null) };
+}
+
+/**
  * Keeps the text of a field that stands alone and begins empty, such as that of the chat. Fields in a `form` or a `dialog` of
  * core/ need no such call.
  * @param {Field} field
@@ -54,11 +63,10 @@ function write(key, text) {
 export function keepDraft(field, ...subject) {
   if (!isKeptField(field)) return () => {};
 
-  const key = keyOf(...subject);
-  const setDraft = (/** @type {string} */ text) => write(key, text || null);
-  field.value = read(key) ?? "";
-  field.addEventListener("input", () => setDraft(field.value));
-  return setDraft;
+  const draft = draftOf(...subject);
+  field.value = draft.get();
+  field.addEventListener("input", () => draft.set(field.value));
+  return draft.set;
 }
 
 /** @type {(container: Element) => Field[]} */

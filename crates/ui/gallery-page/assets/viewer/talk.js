@@ -196,7 +196,6 @@ export function commentSection(subject, audience) {
   const field = textField(invitation, invitation, send);
   const list = h("ol", { class: "viewer-comments" });
   const redraw = redrawer(list);
-  const keep = keepDraftAbout(field, "comment", subject);
   const readers = commentReaders(subject, field);
   /** @type {string[]} */
   let openLinks = [];
@@ -204,20 +203,14 @@ export function commentSection(subject, audience) {
   let comments = [];
   let isRemoving = false;
 
-  /** @param {string} text */
-  function setDraft(text) {
-    field.value = text;
-    keep(text);
-  }
-
   async function send() {
     const text = field.value.trim();
     if (!text) return;
-    setDraft("");
-    const isWritten = await write(subject, "comment", { words: [text], to_link: readers.link() }, t("Comment added"));
-    if (!isWritten) return setDraft(`${text} ${field.value}`.trim());
+    const answered = readers.take();
+    const isWritten = await write(subject, "comment", { words: [text], to_link: answered?.link }, t("Comment added"));
+    if (!isWritten) return readers.putBack(answered, text);
 
-    readers.answer(null);
+    if (answered && !field.value) readers.answer(null);
     field.scrollIntoView({ block: "nearest" });
   }
 
@@ -239,7 +232,11 @@ export function commentSection(subject, audience) {
     const mayRemove = isMember(me, user === me.user ? "viewer" : "curator");
     const head = h("p", null, h("strong", null, h("bdi", { title: user }, nameOf(user))), " ", h("small", { class: "muted" }, ago(at), isAnswer && ` · ${t("Guests read this too")}`));
     const mayAnswer = openLinks.includes(link ?? "");
-    const answer = mayAnswer && button({ label: t("Answer"), kind: "plain", onClick: () => readers.answer(comment) });
+    const beginAnswer = () => {
+      readers.answer(comment);
+      field.focus();
+    };
+    const answer = mayAnswer && button({ label: t("Answer"), kind: "plain", onClick: beginAnswer });
     return h(
       "li",
       null,
@@ -277,6 +274,7 @@ export function commentSection(subject, audience) {
 
       if (readers.element.hidden) return;
       openLinks = await readers.loadOpenLinks(comments);
+      readers.resume(comments.filter(({ link }) => openLinks.includes(link ?? "")));
       draw();
     },
   };
