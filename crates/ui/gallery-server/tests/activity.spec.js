@@ -55,7 +55,7 @@ test("the chat is live, and one's own deeds can be undone", async ({ page, open,
   expect((await album.run(carol, "get-images")).images.map(({ rating }) => rating.count)).toEqual([0, 1]);
 });
 
-test("undoing an edit brings no photo back @desktop", async ({ page, open, alice, newAlbum }) => {
+test("undoing an edit brings no photo back, and an empty chat does not cover that", async ({ page, open, alice, newAlbum }) => {
   const album = await newAlbum({ photos: 1 });
   await album.run(alice, "filter", "photo-1.jpg", "sepia", "--show");
   await album.run(alice, "filter", "photo-1.jpg", "brighter", "--show");
@@ -63,6 +63,7 @@ test("undoing an edit brings no photo back @desktop", async ({ page, open, alice
 
   await open(alice, `#/album/${album.id}/activity`);
   const events = page.getByRole("group", { name: "Events" });
+  await expect(events).toBeVisible();
   await expect(events).toContainText("alice took back the edit of photo-1.jpg");
   await expect(events).not.toContainText("brought back");
 });

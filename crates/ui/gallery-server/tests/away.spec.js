@@ -17,7 +17,7 @@ function startCaddy(address, upstream) {
   return spawn("caddy", ["run"], { cwd: folder, env: { PATH: process.env.PATH, HOME: folder }, stdio: "ignore" });
 }
 
-test("a paired phone sees and comments through Caddy, and invites nobody @phone", async ({ page, open, newHome, consoleErrors }) => {
+test("a paired phone sees and comments through Caddy, and invites nobody @phone", async ({ page, open, newHome, isMobile, consoleErrors }) => {
   const mia = await newHome();
   await mia.start("--register", "--user", mia.name, "--password-file", inWorld("password"));
   const { album_id: album } = await mia.run("create-album", "trip");
@@ -38,6 +38,7 @@ test("a paired phone sees and comments through Caddy, and invites nobody @phone"
     await shot(page, "away-photos");
 
     await page.goto(`${address}/away/#/album/${album}/activity`);
+    if (isMobile) await page.getByRole("button", { name: "Chat", exact: true }).click();
     await page.getByRole("textbox").fill("Greetings from the train");
     await page.keyboard.press("Enter");
     await expect.poll(async () => JSON.stringify(await mia.run("chat"))).toContain("Greetings from the train");

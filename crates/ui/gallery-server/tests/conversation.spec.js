@@ -13,8 +13,13 @@ async function comment(page, text) {
 test("a guest reads a member's answer, and no other comment", async ({ page, open, newPage, newAlbum, alice, bob }) => {
   const album = await newAlbum({ name: "Party", photos: 1, members: { bob: "contributor" } });
   const link = await album.run(alice, "--no-lan", "guest-link", "--comment", "--add");
+  await album.sync();
   await open(bob, `#/album/${album.id}`);
   await page.getByRole("link", { name: /^photo-/ }).click();
+  await press(page, "Edit");
+  await page.getByRole("tab", { name: "Crop" }).click();
+  await expect(page.getByText("So can guests whose link allows originals.")).toBeVisible();
+  await press(page, "Close the editor");
   await press(page, "Details");
 
   const guest = await newPage();
@@ -29,7 +34,19 @@ test("a guest reads a member's answer, and no other comment", async ({ page, ope
   await expect(readers).toHaveText("Only members read this.");
   await comment(page, "Who is Anna?");
   await expect(comments).toHaveCount(2);
+  const field = page.getByLabel("Write a comment");
+  await field.fill("Not for Anna");
   await press(page, "Answer");
+  await expect(field, "a draft for members is no answer").toHaveValue("");
+  await press(readers, "Cancel");
+  await expect(field).toHaveValue("Not for Anna");
+  await field.fill("");
+
+  await press(page, "Answer");
+  await field.fill("At the");
+  await page.reload();
+  await press(page, "Details");
+  await expect(field).toHaveValue("At the");
   await expect(readers).toContainText("everyone with the link of Anna (guest)");
   await checkAccessible(page);
   await shot(page, "answer-guest");

@@ -24,12 +24,13 @@ test("an album's places are reached by keys", async ({ page, open, alice, sample
   await expect(page.getByRole("heading", { name: "This album is not here" })).toBeVisible();
 });
 
-test("the page says that the node is gone, keeps what was typed, and goes on when it is back", async ({ page, open, alice, newAlbum, consoleErrors }) => {
+test("the page says that the node is gone, keeps what was typed, and goes on when it is back", async ({ page, open, alice, newAlbum, isMobile, consoleErrors }) => {
   consoleErrors.allow(/net::ERR_/, /status of 503/, /dynamically imported module|Importing a module script failed/);
   // Firefox's driver passes on no words of that error.
   if (process.env.ENGINE === "firefox") consoleErrors.allow(/^Error \S+main\.js$/);
   const album = await newAlbum({ photos: 1 });
   await open(alice, `#/album/${album.id}/activity`);
+  if (isMobile) await page.getByRole("button", { name: "Chat", exact: true }).click();
   const message = page.getByRole("textbox", { name: "Message" });
   await message.fill("Anybody there?");
   await alice.stop("SIGKILL");

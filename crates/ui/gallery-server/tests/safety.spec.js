@@ -46,7 +46,7 @@ test("five clicks from the start page protect all albums on a drive", async ({ p
   await open(owner, "#/all");
   await page.getByRole("link", { name: "Settings" }).click();
   await page.getByRole("link", { name: /^Safety/ }).click();
-  await expect(verdict(page)).toContainText("2 files of Garden and Summer exist only here");
+  await expect(verdict(page)).toContainText("2 photos of Garden and Summer exist only here");
   await checkAccessible(page);
   await shot(page, "safety-at-risk");
 
@@ -57,7 +57,7 @@ test("five clicks from the start page protect all albums on a drive", async ({ p
   await press(page, basename(drive));
   await press(page, "Keep the copy here");
 
-  await expect(verdict(page)).toHaveText("2 files: all on a computer and in a vault");
+  await expect(verdict(page)).toHaveText("2 photos: all on a computer and in a vault");
   await expect(page.getByRole("region", { name: "Vaults and exports" })).toContainText("A vault for all your albums. All is written to the folder.");
   expect((await owner.run("status")).safety).toMatchObject({ photos: 2, safe: 2, in_vault: 2 });
   expect(existsSync(join(drive, "calotype-vault"))).toBe(true);
@@ -101,7 +101,7 @@ test("a backup on a drive makes photos safe, and gives back one that this comput
   await press(page, basename(drive));
   await press(page.getByRole("dialog"), "Back up now");
   await expect(page.getByText("The backup is complete")).toBeVisible();
-  await expect(verdict(page)).toHaveText("2 files: all on a computer and in a backup");
+  await expect(verdict(page)).toHaveText("2 photos: all on a computer and in a backup");
 
   const summer = (await owner.run("list")).albums.find(({ name }) => name === "Summer");
   await open(owner, `#/album/${summer.album_id}/storage`);
@@ -119,13 +119,13 @@ test("a backup on a drive makes photos safe, and gives back one that this comput
   await expect(page.getByText(/\blost\b/i)).toHaveCount(0);
 
   await open(owner, "#/albums");
-  await expect(page.getByRole("link", { name: /1 file of Summer is on no computer/ })).toBeVisible();
+  await expect(page.getByRole("link", { name: /1 photo of Summer is on no computer/ })).toBeVisible();
   await shot(page, "safety-link");
   await open(owner, "#/safety");
   await expect(verdict(page)).toContainText("The next backup to that folder copies back");
   await shot(page, "safety-missing");
   await press(page, "Back up now");
-  await expect(verdict(page)).toHaveText("2 files: all on a computer and in a backup");
+  await expect(verdict(page)).toHaveText("2 photos: all on a computer and in a backup");
 });
 
 test("damage in one album's vault is repaired in all albums of that place", async ({ page, open, owner, drive }) => {

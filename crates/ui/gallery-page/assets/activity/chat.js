@@ -141,5 +141,6 @@ export async function chat(context) {
   observer.observe(log);
   signal.addEventListener("abort", () => observer.disconnect());
 
-  return h("section", { class: "card chat", "aria-label": t("Chat") }, comments.element, h("h2", null, t("Chat")), log, composer);
+  const element = h("section", { class: "card chat", "aria-label": t("Chat") }, comments.element, h("h2", null, t("Chat")), log, composer);
+  return { element, isEmpty: !none.hidden && comments.element.hidden && !input.value };
 }

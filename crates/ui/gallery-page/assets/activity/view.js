@@ -7,7 +7,7 @@ import { history } from "./history.js";
 
 /** @type {(root: HTMLElement, context: import("../core/types.js").ViewContext) => Promise<void>} */
 export async function show(root, context) {
-  const [talk, events] = await Promise.all([chat(context), history(context), useStyle(import.meta.url, "activity.css")]);
+  const [{ element: talk, isEmpty }, events] = await Promise.all([chat(context), history(context), useStyle(import.meta.url, "activity.css")]);
   const tabs = [talk, events].map((section) => {
     const click = () => choose(section);
     return h("button", { type: "button", class: "button", on: { click } }, section.getAttribute("aria-label"));
@@ -17,7 +17,7 @@ export async function show(root, context) {
       section.classList.toggle("chosen", section === chosen);
       tabs[index].setAttribute("aria-pressed", String(section === chosen));
     });
-  choose(talk);
+  choose(isEmpty ? events : talk);
   const title = h("h1", null, t("Activity"));
   root.append(h("div", { class: "page activity" }, h("header", { class: "page-head" }, title, h("div", { class: "row tabs" }, tabs)), talk, events));
 }

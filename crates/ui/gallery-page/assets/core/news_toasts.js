@@ -42,7 +42,7 @@ const TEXTS = {
  */
 export function tellNews(notice, me) {
   const isOverruled = notice.kind === "overruled" || (notice.kind === "held" && notice.user === me.user);
-  if (isOverruled) return void toast(tn(notice.count, "{n} of your changes does not show. Activity has it.", "{n} of your changes do not show. Activity has them."));
+  if (isOverruled) return void toast(tn(notice.count, "{n} of your changes did not take effect. See which one under Activity.", "{n} of your changes did not take effect. See which ones under Activity."));
 
   // The user's own changes have their own toasts.
   if ((notice.by ?? notice.author ?? notice.user) === me.user) return;

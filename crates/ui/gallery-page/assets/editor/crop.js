@@ -1,5 +1,6 @@
 // The tool that turns, mirrors, straightens and crops. The browser draws all that by itself, so it follows the hand at once.
 
+import { home } from "../core/api.js";
 import { button, h } from "../core/dom.js";
 import { t } from "../core/language.js";
 import { cornerArea } from "./corners.js";
@@ -16,6 +17,25 @@ const TILT_MAX = 30;
 const TILTS = Array.from({ length: 20 * TILT_MAX + 1 }, (_, index) => (index - 10 * TILT_MAX) / 10).filter(
   (tilt) => Math.abs(tilt) <= 5 || Number.isInteger(Math.abs(tilt) <= 10 ? 2 * tilt : tilt),
 );
+
+/**
+ * Says who gets what a crop cuts off. A published link gives only the edit, and so does a guest link once the edit has a box.
+ * Whether a guest link allows originals is known only to the computer that made it.
+ * @param {import("./workbench.js").Session} session
+ */
+function originalNote({ api, draft }) {
+  const guests = h("span");
+  draft.follow(() => (guests.hidden = draft.boxes.length > 0));
+
+  async function nameGuests() {
+    const known = await home.get("api/home").catch(() => null);
+    const links = known?.albums.find(({ id }) => id === api.id)?.links ?? [];
+    const hasNoGuests = known && !links.some((link) => link.is_guest_link && !link.is_tv);
+    if (!hasNoGuests) guests.append(" ", t("So can guests whose link allows originals."));
+  }
+  nameGuests();
+  return h("p", { class: "muted" }, t("Members of the album can still see the original."), guests);
+}
 
 /**
  * @param {import("./workbench.js").Session} session
@@ -96,7 +116,7 @@ export function cropTool(session) {
     h("div", { class: "crop-ratios", role: "group", "aria-label": t("Proportions") }, ratioButtons),
     h("div", { class: "crop-tilt" }, nudge(t("A little to the left"), "minus", -0.1), tiltSlider.element, nudge(t("A little to the right"), "plus", 0.1)),
     h("p", { class: "muted" }, size, hint),
-    h("p", { class: "muted" }, t("Members of the album can still see the original.")),
+    originalNote(session),
   );
 
   draft.follow(() => {

@@ -66,23 +66,22 @@ function looksOf(filter) {
 export function lookList(session, group) {
   const filters = session.catalog.filters.filter(({ name }) => groupOf(name) === group && !WITHOUT_PICTURE.includes(name));
   const buttons = filters.flatMap(looksOf).map((look) => lookButton(session, look));
-  const list = h("div", { class: "editor-looks" }, [FILTERS, STYLES].includes(group) && noneButton(session, group), buttons);
+  const list = h("div", { class: "editor-looks" }, [FILTERS, STYLES].includes(group) && noneButton(session), buttons);
 
   if (group === FILTERS) recentLooks(session).then((recent) => list.append(...recent));
   return list;
 }
 
 /**
- * Takes the look or the style off, and all else of this group.
+ * Takes the look or the style off. Corrections such as Enhance stay, for one photo as for many.
  * @param {Session} session
- * @param {string} group
  */
-function noneButton({ draft, thumbnails, addsSteps }, group) {
+function noneButton({ draft, thumbnails, addsSteps }) {
   const picture = h("img", { alt: "", draggable: "false" });
   thumbnails.add(picture, `resize:${TILE_SIDE}+${NO_LOOK}`, TILE_SIDE);
 
   const withoutLook = () => {
-    const others = draft.steps.filter((step) => kindOf(step) !== "look" && groupOf(step) !== group);
+    const others = draft.steps.filter((step) => kindOf(step) !== "look");
     return addsSteps ? withStep(others, NO_LOOK) : others;
   };
   const props = { type: "button", class: "editor-look", on: { click: () => draft.set(withoutLook()) } };

@@ -29,26 +29,26 @@ const someOf = (names) => (names.length > NAMES_SHOWN ? `${names.slice(0, NAMES_
 function safeText({ photos, computers, in_vault: inVault }, further) {
   if (!photos) return t("No photos yet");
   const values = { computers };
-  if (computers === 1 && inVault === photos) return tn(photos, "{n} file: on a computer and in a vault", "{n} files: all on a computer and in a vault");
-  if (computers === 1 && further?.in_backup === photos) return tn(photos, "{n} file: on a computer and in a backup", "{n} files: all on a computer and in a backup");
-  if (computers < 2) return tn(photos, "{n} file: in two places", "{n} files: all in two places");
-  if (inVault === photos) return tn(photos, "{n} file: on {computers} computers and in a vault", "{n} files: all on {computers} computers and in a vault", values);
-  return tn(photos, "{n} file: on {computers} computers", "{n} files: all on {computers} computers", values);
+  if (computers === 1 && inVault === photos) return tn(photos, "{n} photo: on a computer and in a vault", "{n} photos: all on a computer and in a vault");
+  if (computers === 1 && further?.in_backup === photos) return tn(photos, "{n} photo: on a computer and in a backup", "{n} photos: all on a computer and in a backup");
+  if (computers < 2) return tn(photos, "{n} photo: in two places", "{n} photos: all in two places");
+  if (inVault === photos) return tn(photos, "{n} photo: on {computers} computers and in a vault", "{n} photos: all on {computers} computers and in a vault", values);
+  return tn(photos, "{n} photo: on {computers} computers", "{n} photos: all on {computers} computers", values);
 }
 
 /** @type {(risk: Risk, cautions: Caution[], further: FurtherCopies) => string} */
 function riskText({ kind, photos, albums: names }, cautions, further) {
   const values = { albums: someOf(names) };
-  if (kind === "lost" && further?.recoverable) return tn(photos, "{n} file of {albums} is on no computer", "{n} files of {albums} are on no computer", values);
-  if (kind === "lost") return tn(photos, "{n} file of {albums} is lost", "{n} files of {albums} are lost", values);
-  if (kind === "unlocated") return tn(photos, "{n} file of {albums} has no known copy that counts", "{n} files of {albums} have no known copy that counts", values);
+  if (kind === "lost" && further?.recoverable) return tn(photos, "{n} photo of {albums} is on no computer", "{n} photos of {albums} are on no computer", values);
+  if (kind === "lost") return tn(photos, "{n} photo of {albums} is lost", "{n} photos of {albums} are lost", values);
+  if (kind === "unlocated") return tn(photos, "{n} photo of {albums} has no known copy that counts", "{n} photos of {albums} have no known copy that counts", values);
 
   const mayHaveMoreCopies = cautions.some((caution) => ["gone_on", "old_album"].includes(caution.kind) && names.includes(caution.name));
-  if (mayHaveMoreCopies) return tn(photos, "{n} file of {albums} has only one copy that counts", "{n} files of {albums} have only one copy that counts", values);
+  if (mayHaveMoreCopies) return tn(photos, "{n} photo of {albums} has only one copy that counts", "{n} photos of {albums} have only one copy that counts", values);
 
-  if (kind === "only_here") return tn(photos, "{n} file of {albums} exists only here", "{n} files of {albums} exist only here", values);
-  if (kind === "only_in_vault") return tn(photos, "{n} file of {albums} exists only in a vault", "{n} files of {albums} exist only in a vault", values);
-  return tn(photos, "{n} file of {albums} exists only on one other computer", "{n} files of {albums} exist only on one other computer", values);
+  if (kind === "only_here") return tn(photos, "{n} photo of {albums} exists only here", "{n} photos of {albums} exist only here", values);
+  if (kind === "only_in_vault") return tn(photos, "{n} photo of {albums} exists only in a vault", "{n} photos of {albums} exist only in a vault", values);
+  return tn(photos, "{n} photo of {albums} exists only on one other computer", "{n} photos of {albums} exist only on one other computer", values);
 }
 
 /** How to get a missing original back from a place of this kind. @param {string} kind */
@@ -59,7 +59,7 @@ function wayBack(kind) {
 }
 
 /** @type {(risk: Risk, further: FurtherCopies) => string} */
-function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_on_own_disk: onOwnDisk }, further) {
+function riskAdvice({ kind, in_several_homes: inSeveralHomes, in_vault_on_own_disk: onOwnDisk }, further) {
   if (kind === "lost" && further?.recoverable) {
     const places = further.missing.flatMap(({ place }) => (place ? [place] : []));
     const where = someOf([...new Set(places.map(({ name }) => name))]);
@@ -77,7 +77,6 @@ function riskAdvice({ kind, photos, in_several_homes: inSeveralHomes, in_vault_o
     inSeveralHomes > 0 && t("Copies on one computer count as one."),
     onOwnDisk > 0 && t("A vault on the same disk helps only if a sync program copies it away."),
     kind === "only_here" ? t("If this computer breaks or is stolen, what is only here is lost.") : t("Download the originals in the album’s Storage."),
-    photos > 1 && t("Edited versions are counted too."),
   ];
   return sentences.filter(Boolean).join(" ");
 }

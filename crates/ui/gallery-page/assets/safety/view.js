@@ -29,7 +29,7 @@ export async function show(root, { me, signal }) {
 
   // Only a browser on the computer itself is shown its folders.
   const action = me.local ? driveAction(me, load) : h("p", { class: "muted" }, t("To keep a copy on a drive or to make a backup, open calotype on the computer itself."));
-  const about = h("p", { class: "muted" }, t("A photo is safe when it is in two places that cannot break together."));
+  const about = h("p", { class: "muted" }, t("A photo is safe when it is in two separate places, such as this computer and an external drive."));
   const head = h("header", { class: "page-head" }, h("div", null, h("h1", null, t("Safety")), about));
   const summary = h("div", { class: "card column safety-verdict" }, verdict.element, action);
   root.classList.add("scrolls");

@@ -17,7 +17,7 @@ test("the page about safety says what is only here, names a broken vault, and sa
   await open(hana, "#/safety");
   const rows = page.getByRole("list", { name: "Safety of all albums" }).getByRole("listitem");
   await expect(rows).toHaveCount(2);
-  await expect(rows.first()).toContainText(`2 files of ${MARKUP} exist only here`);
+  await expect(rows.first()).toContainText(`2 photos of ${MARKUP} exist only here`);
   await expect(rows.first()).toContainText("A vault on the same disk helps only if");
   await expect(rows.nth(1)).toContainText("The recovery words are not confirmed");
 
@@ -35,7 +35,7 @@ test("the page about safety says what is only here, names a broken vault, and sa
   await hana.run("add-user", bob.name);
   const { albums } = await hana.run("list");
   await bob.run("enter-album", albums[0].album_id);
-  await expect(rows).toHaveText(["3 files: all on 2 computers"]);
+  await expect(rows).toHaveText(["3 photos: all on 2 computers"]);
   await shot(page, "health-safe");
   await bob.run("quit-album", "--album", albums[0].album_id, "--yes");
   await page.close();
@@ -56,7 +56,7 @@ test("a vault on another disk counts in the album's pages too, and the household
 
     await open(ines, "#/safety");
     const rows = page.getByRole("list", { name: "Safety of all albums" }).getByRole("listitem");
-    await expect(rows.first()).toHaveText("1 file: on a computer and in a vault");
+    await expect(rows.first()).toHaveText("1 photo: on a computer and in a vault");
     await expect(rows.last()).toHaveText(`kim-${project.name}: No photos yet`);
     await shot(page, "health-household");
 

@@ -444,8 +444,10 @@ test("None and Reset take edits off one photo or many, and small things can be s
   const shownEdits = async () => (await album.run(alice, "get-images", "--sort", "name")).images.flatMap(({ version_of: source, stack }) => (source ? [] : (stack?.shows?.summary ?? "")));
   await album.run(alice, "filter", "--all", "grayscale+vignette:30", "--show");
   const { editor, recipe, button, tab, settled } = await edit({ page, open }, album, "photo-1.jpg");
+  await button("Enhance").click();
+  await expect(recipe).toHaveValue(/enhance/);
   await button("None").click();
-  await expect(recipe).toHaveValue("vignette:30");
+  await expect(recipe, "only the look goes, as for many photos").toHaveValue("enhance+vignette:30");
   await expect(button("None")).toHaveAttribute("aria-pressed", "true");
   await button("Reset").click();
   await expect(recipe).toHaveValue("");
@@ -460,6 +462,7 @@ test("None and Reset take edits off one photo or many, and small things can be s
   await expect(editor.getByText(/reduces the size/)).toBeHidden();
 
   await tab("Crop");
+  await expect(editor.getByText("So can guests"), "the album has no link").toHaveCount(0);
   const track = await editor.getByRole("slider", { name: "Straighten" }).boundingBox();
   const middle = [track.x + track.width / 2, track.y + track.height / 2];
   await drag(page, isMobile, [...middle, middle[0] + 30, middle[1]]);

@@ -24,7 +24,7 @@ test("overruled changes are told, marked, and settled at the photo", async ({ pa
     await album.run(bob, "set-date", "a.jpg", "--to", "2002");
   } finally {
     // The command also waits for the albums of other tests, and the message may have gone by then.
-    const isTold = expect(page.getByText("4 of your changes do not show")).toBeVisible({ timeout: 60_000 });
+    const isTold = expect(page.getByText("4 of your changes did not take effect")).toBeVisible({ timeout: 60_000 });
     await Promise.all([isTold, album.run(bob, "online")]);
   }
 
