@@ -43,7 +43,7 @@ pub fn system_client() -> Http {
 }
 
 /// It does not repeat the value, which may have a password.
-const UNREADABLE_PROXY: &str = "HTTPS_PROXY cannot be read: write http://USER:PASSWORD@HOST:PORT, with signs such as \\ and # as %5C and %23";
+pub(crate) const UNREADABLE_PROXY: &str = "HTTPS_PROXY cannot be read: write http://USER:PASSWORD@HOST:PORT, with signs such as \\ and # as %5C and %23";
 
 /// Which servers a connector accepts.
 #[derive(Clone, PartialEq)]
@@ -71,12 +71,17 @@ impl Proxy {
         Proxy { url: read("HTTPS_PROXY"), except: read("NO_PROXY") }
     }
 
-    /// Whether the login ends where the user means it to. A bare `#`, `/`, `?` or `@` in a password ends it early. The rest would then
-    /// be taken for the proxy's address, and be shown in errors.
-    fn has_whole_login(&self) -> bool {
+    /// Whether hyper reads the value as the user means it.
+    fn is_well_formed(&self) -> bool {
         let url = self.url.trim();
         let after_scheme = url.split_once("://").map_or(url, |(_, rest)| rest);
-        after_scheme.rsplit_once('@').is_none_or(|(login, _)| !login.contains(['#', '/', '?', '@']))
+
+        // These signs in a password end the login early. The rest would be taken for the proxy's address, and be shown in errors.
+        let has_whole_login =
+            after_scheme.rsplit_once('@').is_none_or(|(login, _)| !login.contains(['#', '/', '?', '@']));
+        // For a port that it cannot read, hyper dials port 80, and sends the password there.
+        let has_valid_address = url::Url::parse(&format!("http://{after_scheme}")).is_ok();
+        url.is_empty() || (has_whole_login && has_valid_address)
     }
 }
 
@@ -102,7 +107,7 @@ impl Connector {
         let matcher_for =
             |url: &str| Matcher::builder().https(url).no(except.trim_end_matches(',')).build_strict();
 
-        let readable = matcher_for(proxy.url.trim()).ok().filter(|_| proxy.has_whole_login());
+        let readable = matcher_for(proxy.url.trim()).ok().filter(|_| proxy.is_well_formed());
         let is_proxy_readable = readable.is_some();
         // This address is never dialled. It only tells which requests are meant for the proxy.
         let proxies =

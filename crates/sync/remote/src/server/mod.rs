@@ -375,11 +375,15 @@ impl Server {
         self.forbidden_connection(error).unwrap_or_else(|| self.temporary(&does_not_answer(error)))
     }
 
-    /// The failure for a host or a certificate that this store does not accept. Trying again does not help against it.
+    /// The failure for a host, a proxy or a certificate that this store does not accept. Trying again does not help against it.
     fn forbidden_connection(&self, error: &(dyn Error + 'static)) -> Option<Failure> {
         if std::iter::successors(Some(error), |&error| error.source()).any(|error| error.is::<PrivateHost>())
         {
             return Some(not_public(&self.location));
+        }
+
+        if http::first_cause(error) == http::UNREADABLE_PROXY {
+            return Some(self.failure(Code::Usage, "cannot be reached by the proxy", http::UNREADABLE_PROXY));
         }
 
         let error = trust::tls_error(error)?;

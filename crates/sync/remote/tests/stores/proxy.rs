@@ -33,14 +33,20 @@ async fn https_goes_through_the_proxy_but_not_to_this_machine() {
 
 #[tokio::test]
 async fn a_proxy_that_cannot_be_read_is_not_passed_by_and_its_password_is_not_shown() {
-    let server = Mock::start(&vec![answer("204", ""); 5]);
+    let server = Mock::start(&vec![answer("204", ""); 7]);
 
-    for login in [r"CORP\ann:secret", "ann:secret^", "ann:secretä", "ann:secret#1", "ann:1@secret"] {
+    let logins = [r"CORP\ann:secret", "ann:secret^", "ann:secretä", "ann:secret#1", "ann:1@secret"];
+    let ports = ["31z8", "65536"].map(|port| ("ann:secret", port));
+
+    for (login, port) in logins.map(|login| (login, "1")).into_iter().chain(ports) {
         let connector =
-            Connector::new(&Proxy { url: format!("http://{login}@127.0.0.1:1"), except: String::new() });
+            Connector::new(&Proxy { url: format!("http://{login}@127.0.0.1:{port}"), except: String::new() });
 
         let why = get(&connector, "https://hub.test/a").await.unwrap_err();
-        assert!(why.starts_with("HTTPS_PROXY cannot be read") && !why.contains("secret"), "{login}: {why}");
+        assert!(
+            why.starts_with("HTTPS_PROXY cannot be read") && !why.contains("secret"),
+            "{login} {port}: {why}"
+        );
         assert_eq!(get(&connector, &server.share()).await, Ok(204));
     }
 }
