@@ -284,8 +284,10 @@ impl Finishing {
         let lacks_date = !purpose.keeps_place()
             && taken.is_some_and(|taken| album.source(&photo.hash, Field::Taken, taken) != Source::File);
         let is_convertible = matches!(media_of(picture), Some(Media::Heic | Media::Tiff));
+        let credits = noted_credits(album, &photo.hash);
+        let has_sidecar_credits = credits != Credits::default();
         let needs_corrections = (is_writable
-            && (lacks_date || is_corrected(&named.hash) || is_corrected(&photo.hash)))
+            && (lacks_date || has_sidecar_credits || is_corrected(&named.hash) || is_corrected(&photo.hash)))
             || (is_convertible
                 && [Field::Taken, Field::Place]
                     .into_iter()
@@ -336,7 +338,7 @@ impl Finishing {
             taken,
             place,
             loses_place: loses_exif && purpose.keeps_place(),
-            credits: noted_credits(album, &photo.hash),
+            credits,
             loses_credits: picture
                 .version
                 .as_ref()

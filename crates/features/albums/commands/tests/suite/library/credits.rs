@@ -77,6 +77,16 @@ fn credits_from_every_place_outlast_a_crop_and_a_copy_when_read_back() {
         assert_eq!(read(&world, "converted.jpg", &["EXIF:Copyright"]), json!([RIGHTS]), "{name}");
     }
 
+    // Only the sidecar has this copyright, and nothing else about the photo is changed.
+    home.ok(&["save", "lake.jpg", "saved/"]);
+    home.ok(&["export", "jpegs", "--jpeg", "--name", "lake.jpg"]);
+    home.ok(&["export", "stripped", "--strip-gps", "--name", "lake.jpg"]);
+    for name in ["saved/lake.jpg", "jpegs/lake.jpg", "stripped/lake.jpg"] {
+        assert_eq!(read(&world, name, &["EXIF:Copyright"]), json!([RIGHTS]), "{name}");
+    }
+    home.ok(&["save", "lake.jpg", "exact.jpg", "--original"]);
+    assert_eq!(read(&world, "exact.jpg", &["EXIF:Copyright"]), json!([null]));
+
     home.ok(&["filter", "*", "crop:0,0,40,40", "--show"]);
     check("trip", "cropped");
 
