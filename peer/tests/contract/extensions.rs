@@ -67,7 +67,7 @@ fn the_offered_commands_convert_the_file_and_correct_the_name() {
     let read = |name: &str| std::fs::read(world.path(name)).unwrap();
 
     let notes = notes_of(&alice, "save a.bmp out.png --original");
-    notes_of(&alice, offer(&notes, "preview", " converts"));
+    notes_of(&alice, offer(&notes, "save", " converts"));
     assert!(read("out.png").starts_with(b"\x89PNG"));
 
     // The conversion has changed no pixel.

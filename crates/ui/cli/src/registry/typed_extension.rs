@@ -21,7 +21,7 @@ use commands_core::prelude::*;
 /// Extensions that promise a format, besides those of photos and videos. The `Peter` of `St.Peter` promises nothing.
 const OTHER_EXTENSIONS: [&str; 12] =
     ["zip", "tar", "gz", "tgz", "7z", "rar", "pdf", "svg", "psd", "ico", "html", "txt"];
-/// The extensions of the formats to which `preview` converts.
+/// The extensions of the formats to which `save` and `preview` convert.
 const WRITABLE_EXTENSIONS: [&str; 4] = ["png", "jpg", "jpeg", "webp"];
 /// A recipe that leaves every pixel as it is.
 const NEUTRAL_RECIPE: &str = "brightness:0";
@@ -87,11 +87,20 @@ impl Content {
     }
 
     /// The command that writes an image in the format of this path.
-    fn conversion(&self, image: &str, path: &str) -> Option<String> {
+    fn conversion(&self, image: &str, path: &str, mut flags: Vec<String>) -> Option<String> {
         let is_possible =
             self.is_picture && WRITABLE_EXTENSIONS.contains(&promised_extension(path)?.as_str());
-        is_possible
-            .then(|| offered_line("\0/preview", &[image, NEUTRAL_RECIPE], &[flag_with_value("output", path)]))
+        let format_of = |name: &str| promised_extension(name).map(|it| it.replace("jpeg", "jpg"));
+
+        // `save` keeps the album's date and credits, but does not convert to the format that the image's own name promises.
+        let line = match format_of(image) == format_of(path) {
+            true => {
+                flags.insert(0, flag_with_value("output", path));
+                offered_line("\0/preview", &[image, NEUTRAL_RECIPE], &flags)
+            }
+            false => offered_line("\0/save", &[image, path], &flags),
+        };
+        is_possible.then_some(line)
     }
 }
 
@@ -106,9 +115,9 @@ fn check_path(path: &Path, image: Option<&str>) -> Option<WrongExtension> {
     }
 
     let content = Content::read(path).filter(|content| !content.extensions.contains(&extension.as_str()))?;
-    let fix = match image.and_then(|image| content.conversion(image, &name)) {
+    let fix = match image.and_then(|image| content.conversion(image, &name, vec!["--force".to_owned()])) {
         // It replaces the file that has just been saved.
-        Some(conversion) => format!("{conversion} --force converts it"),
+        Some(conversion) => format!("{conversion} converts it"),
         None => format!("rename it to {}", quote_if_needed(&content.true_name(&name)?)),
     };
     Some(WrongExtension { name, format: content.format, fix })
@@ -136,7 +145,7 @@ async fn check_entry(node: &Handle, label: Option<AlbumLabel>, name: String) -> 
     let mut fix = format!("{renaming} corrects the name");
 
     // `preview` replaces a file that exists, and one with the entry's own name may well be in the user's folder.
-    if let Some(conversion) = content.conversion(&view.name, &format!("converted-{name}")) {
+    if let Some(conversion) = content.conversion(&view.name, &format!("converted-{name}"), Vec::new()) {
         fix += &format!(", and {conversion} writes a converted copy");
     }
     Some(WrongExtension { name: view.name, format: content.format, fix })

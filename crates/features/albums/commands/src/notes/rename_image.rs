@@ -214,7 +214,7 @@ fn split_typed<'a>(typed: &'a str, views: &[ImageView]) -> Result<(&'a str, &'a 
         return Err(Failure::new(
             Code::Usage,
             message,
-            "leave out the file extension: each image keeps its own; \0/preview NAME brightness:0 --output FILE writes a converted copy",
+            "leave out the file extension: each image keeps its own; \0/save NAME PATH writes a converted copy",
         ));
     }
     Ok(typed.split_at(typed.len() - if is_ending { ending.len() } else { 0 }))
