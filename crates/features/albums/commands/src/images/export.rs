@@ -252,6 +252,9 @@ pub struct ExportReport {
     pub is_unnoted: bool,
     /// How many of the images the album shows turned. Their files are not.
     pub turned: u64,
+    /// The names of those images.
+    #[serde(default, skip_serializing_if = "Vec::is_empty")]
+    pub turned_names: Vec<String>,
     /// Images whose files lack a date or a place that a member has set, because their format cannot take it.
     #[serde(default, skip_serializing_if = "Vec::is_empty")]
     pub uncorrected: Vec<String>,
@@ -372,7 +375,7 @@ impl Show for ExportReport {
             } else {
                 ""
             }
-            + &crate::images::save::turned_note(self.turned);
+            + &crate::images::save::turned_note(&self.turned_names);
         notes.extend(first_frame_note(&self.first_frame_only).map(|note| note + "\n"));
         Page { out: format!("wrote {written} to {}{others}\n", clean(&self.dir)), notes, next: None }
     }

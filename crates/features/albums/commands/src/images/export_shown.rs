@@ -212,6 +212,7 @@ pub(super) async fn write(
             }
         };
         report.turned += u64::from(file.lacks_turn);
+        report.turned_names.extend(file.lacks_turn.then(|| image.shown_name.clone()));
         report.first_frame_only.extend(file.lacks_frames.then(|| image.shown_name.clone()));
 
         let name = image.file.name.clone();

@@ -434,7 +434,7 @@ impl SaveImages {
 impl Show for SavedFile {
     fn page(&self, _paint: Paint, _columns: Option<usize>) -> Page {
         let (name, path) = (clean(&self.name), clean(&self.path));
-        let mut notes = turned_note(self.lacks_turn.into());
+        let mut notes = turned_note(self.lacks_turn.then(|| self.name.clone()).as_slice());
         notes.extend(
             commands_core::printing::page::first_frame_note(&self.first_frame_only).map(|note| note + "\n"),
         );
@@ -449,13 +449,8 @@ impl Show for SavedFile {
     }
 }
 
-/// A note that the files of so many turned images are not turned; empty if there are none.
-pub(crate) fn turned_note(count: u64) -> String {
-    match count {
-        0 => String::new(),
-        _ => format!(
-            "the album shows {} turned; those files are written as they were added\n",
-            human::files(count)
-        ),
-    }
+/// A note that the files of these turned images are not turned; empty if there are none.
+pub(crate) fn turned_note(names: &[String]) -> String {
+    let what = format!("the album shows {} turned; written as added", human::files(names.len() as u64));
+    commands_core::printing::page::names_note(&what, names, 10)
 }

@@ -276,8 +276,10 @@ pub(super) async fn write_and_fetch<W: ImageWriter>(
 ) -> Result<(ExportReport, Option<String>)> {
     let mut writer = blocking(open_writer).await?;
     let total = images.len() as u64 + report.written + report.already;
-    report.turned +=
-        images.iter().filter(|image| image.is_turned && !image.film_facts.is_turned()).count() as u64;
+    for image in images.iter().filter(|image| image.is_turned && !image.film_facts.is_turned()) {
+        report.turned += 1;
+        report.turned_names.push(image.shown_name.clone());
+    }
     let write = |mut writer: W, mut report: ExportReport, images| {
         let (blobs, progress_sender) = (node.blobs.clone(), progress_sender.clone());
         // Writing blocks, so it runs on another thread. Writer and report move there, and come back.

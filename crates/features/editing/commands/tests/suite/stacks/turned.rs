@@ -39,7 +39,7 @@ fn a_turned_image_and_its_versions_are_drawn_turned_and_written_as_they_are() {
 
     for words in [&["save", "a.bmp", "saved.bmp", "--original"][..], &["export", "out"]] {
         let run = home.run(words, "");
-        assert_eq!(run.err.matches("shows 1 file turned").count(), 1, "{run:?}");
+        assert_eq!(run.err.matches("shows 1 file turned; written as added: a.bmp").count(), 1, "{run:?}");
     }
     assert!(read("saved.bmp") == file && read("out/a.bmp") == file);
 }
