@@ -13,6 +13,8 @@ const EMPTY_BLOCK: &[u8] = b"MM\0*\0\0\0\x08\0\0\0\0\0\0";
 const HEADER_BYTES: usize = 8;
 /// The longest value that a compact copy keeps. In a damaged block, thousands of entries may claim the same long value.
 const COMPACT_VALUE_BYTES_MAX: usize = 2048;
+/// The length of a date, with the zero that ends it.
+const DATE_BYTES: usize = 20;
 
 pub(super) enum Value<'a> {
     Short(u16),
@@ -94,6 +96,15 @@ impl ExifBlock {
         let mut removed_tags = Vec::new();
         for (tag, value) in fields {
             let old = old_entries.iter().find(|old| old.tag == *tag);
+
+            // An old date or time zone would stay readable. A longer text may be a damaged one that claims other fields' bytes.
+            let old_text = old.filter(|old| old.kind == tiff::ASCII).and_then(|old| exif.value_range(old));
+            if let Some(range) =
+                old_text.filter(|range| range.start >= HEADER_BYTES && range.len() <= DATE_BYTES)
+            {
+                self.0[range].fill(0);
+            }
+
             match (self.make_entry(exif, *tag, value), old) {
                 (Some(entry), Some(old)) => self.0[entry_range(old)].copy_from_slice(&entry),
                 (Some(entry), None) => _ = new_entries.insert(*tag, entry),

@@ -250,6 +250,19 @@ mod tests {
     }
 
     #[test]
+    fn no_byte_keeps_the_old_date_zone_or_place() {
+        let old = Origin { taken: Some("2019-07-14T23:30:00+09:00".into()), place: Some((35.0, 139.0)) };
+        let before = jpeg_with(&old.to_exif().unwrap());
+        let after = origin().written_into(&before).unwrap();
+
+        // The last is the fraction 139/1.
+        for value in [&b"2019:07:14"[..], b"+09:00", &[0, 0, 0, 139, 0, 0, 0, 1]] {
+            let is_in = |file: &[u8]| file.windows(value.len()).any(|bytes| bytes == value);
+            assert!(is_in(&before) && !is_in(&after), "{value:?}");
+        }
+    }
+
+    #[test]
     fn a_full_segment_makes_room_and_keeps_the_short_fields() {
         const MAKER_NOTES: u16 = 0x927c;
         let notes = Value::Encoded { kind: UNDEFINED, count: 65_400, bytes: &[7; 65_400] };
