@@ -234,7 +234,7 @@ test("members and guests see an edit, which can be changed and taken back", asyn
   await expectShown(original);
   await control("Details").press("Enter");
   const version = details.locator("button.choice", { hasText: "Crop" });
-  await expect(version).toContainText("photo-1.jpg");
+  await expect(version).toContainText("photo-1 (edited)");
   await expect(details.locator("button.choice"), "the replaced edit is in the trash").toHaveCount(1);
   await expect(details).not.toContainText(second.name);
   await version.press("Enter");

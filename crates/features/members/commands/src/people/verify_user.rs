@@ -122,7 +122,7 @@ impl VerifyUser {
             }
             (None, None) => {
                 let message = format!("nobody is called {name:?}, neither here nor on the central server");
-                let hint = "\0/members lists who is in the album";
+                let hint = "check the spelling of the name";
                 return Err(Failure::new(Code::NotFound, message, hint));
             }
         };
