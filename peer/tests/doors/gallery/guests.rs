@@ -47,6 +47,31 @@ pub(super) fn add(world: &World, guest: &Curl, page: &str, name: &str, bytes: &[
 }
 
 #[test]
+fn the_undo_of_a_deletion_does_not_open_a_link_for_a_moment() {
+    if !are_installed(&["curl"]) {
+        return;
+    }
+    let world = World::new();
+    let alice = alone(&world);
+    let _gallery = Gallery::start(&alice, &[]);
+
+    // This link keeps the port open.
+    alice.ok(&["create-album", "garden"]);
+    alice.ok(&["guest-link"]);
+    alice.ok(&["enter-album", "trip"]);
+
+    // The keeper may happen to look between the two commands, so one round could miss the fault.
+    for _ in 0..3 {
+        let url = link(&alice, &[]);
+        assert_eq!(guest(&world).get(&url).status, 200);
+
+        alice.ok(&["delete-album", "trip", "--yes"]);
+        alice.ok(&["undo", "--yes"]);
+        assert_ne!(guest(&world).get(&url).status, 200);
+    }
+}
+
+#[test]
 fn a_guest_reaches_one_album_and_no_trash_original_or_command() {
     if !are_installed(&["curl"]) {
         return;

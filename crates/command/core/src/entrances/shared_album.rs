@@ -21,7 +21,12 @@ pub fn shared_album(node: &Node, album: Hex<AlbumId>, maker: Hex<UserId>) -> Res
         return Err(Failure::new(Code::Busy, "the album has just been continued", "try again"));
     }
     let album = id.and_then(|id| node.engine.album(&id)).filter(|album| require_right(node, album).is_ok());
-    album.ok_or_else(|| Failure::new(Code::Denied, "this link has ended", "ask for a new one"))
+    album.ok_or_else(link_has_ended)
+}
+
+/// What a guest is told, whatever has ended the link.
+pub fn link_has_ended() -> Failure {
+    Failure::new(Code::Denied, "this link has ended", "ask for a new one")
 }
 
 /// Checks that the user may show an album to guests. Who may only look at it may not pass it on.

@@ -205,7 +205,7 @@ impl Televisions {
         self.admitted.iter_mut().map(|tv| &mut tv.album).chain(self.announced.values_mut()).chain(invited)
     }
 
-    pub(super) fn announced(&self) -> &BTreeMap<String, Hex<AlbumId>> {
+    pub fn announced(&self) -> &BTreeMap<String, Hex<AlbumId>> {
         &self.announced
     }
 

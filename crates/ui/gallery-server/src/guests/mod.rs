@@ -102,6 +102,7 @@ async fn answer(
     let question = AdmitGuest {
         album,
         maker: guest.maker,
+        announced_as: guest.announced_in.map(|_| guest.id.clone()),
         grant: guest.grant(),
         hash,
         asks_only_words: WORDS_OF_IMAGE.iter().any(|begin| route.starts_with(begin)),

@@ -105,7 +105,9 @@ async fn admit(
         .ok_or_else(|| Failure::new(Code::Denied, "this TV was not let in", "calotype tv lets it in"))?;
 
     let hash = hash.map(|text| text.parse()).transpose().map_err(|_| not_in_album())?;
-    let question = AdmitGuest { album: tv.album, maker: tv.maker, hash, ..AdmitGuest::default() };
+    let announced_as = record.televisions.announced().contains_key(&tv.id).then(|| tv.id.clone());
+    let question =
+        AdmitGuest { album: tv.album, maker: tv.maker, announced_as, hash, ..AdmitGuest::default() };
     gallery.node.ask(question).await?;
 
     connection.set_visitor(Some(&tv.id));

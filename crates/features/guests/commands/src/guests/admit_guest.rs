@@ -2,7 +2,8 @@
 //!
 //! Effects of `AdmitGuest`: part of `guest-link`.
 
-use commands_core::entrances::shared_album::shared_album;
+use commands_core::entrances::announcements::has_permit;
+use commands_core::entrances::shared_album::{link_has_ended, shared_album};
 use commands_core::outsiders::{Grant, Outside};
 use commands_core::prelude::*;
 
@@ -13,6 +14,8 @@ pub struct AdmitGuest {
     /// Ids of the album and of the link's maker.
     pub album: Hex<AlbumId>,
     pub maker: Hex<UserId>,
+    /// The id of the link, if the members were told of it. It is then open only while the album has its permit.
+    pub announced_as: Option<String>,
     pub grant: Grant,
     /// The image that the guest asks for.
     pub hash: Option<Hex<BlobHash>>,
@@ -30,8 +33,17 @@ impl Command for AdmitGuest {
     type Reply = DoneMessage;
 
     async fn run(self, call: Call<'_>) -> Result<Self::Reply> {
-        let AdmitGuest { album, maker, grant, hash, asks_only_words } = self;
-        let id = call.node.with(move |node| shared_album(node, album, maker).map(Album::id)).await??;
+        let AdmitGuest { album, maker, announced_as, grant, hash, asks_only_words } = self;
+        let find_album = move |node: &mut Node| {
+            let album = shared_album(node, album, maker)?;
+
+            // The keeper ends such a link only at its next look. Until then, a higher role or an undo must not open it again.
+            if announced_as.is_some_and(|link| !has_permit(album, &link, maker)) {
+                return Err(link_has_ended());
+            }
+            Ok(album.id())
+        };
+        let id = call.node.with(find_album).await??;
 
         if let Some(hash) = hash {
             let file = hash.0;
